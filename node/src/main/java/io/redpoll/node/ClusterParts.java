@@ -84,7 +84,7 @@ final class ClusterParts implements AutoCloseable {
         controlLink = new ControlLink(
                 state,
                 replication.ownNodeEntry,
-                ClusterConfig.of(config).sentinels(),
+                ClusterConfig.of(config).sentinelAddresses(),
                 peers,
                 directory,
                 mapChangeExecutor);
@@ -125,7 +125,7 @@ final class ClusterParts implements AutoCloseable {
                 controlLink,
                 peers,
                 clock,
-                () -> ClusterConfig.migrationPauseMsMax(config));
+                () -> ClusterConfig.slotMigrationPauseMsMax(config));
         slotImports = new SlotImports(state, peers, clock);
         controlLink.addMapListener(slotImports::onMapChanged);
         bus = new Bus(state::slotMap, peers);
@@ -149,8 +149,8 @@ final class ClusterParts implements AutoCloseable {
             keyWaits.redirectAll();
         }));
         counters.setSlotCounting(
-                config.subscribe(RebalanceConfig::of, next -> counters.setSlotCounting(next.needsSlotCosts()))
-                        .needsSlotCosts());
+                config.subscribe(RebalanceConfig::of, next -> counters.setSlotCounting(next.needsPerSlotCounters()))
+                        .needsPerSlotCounters());
     }
 
     /// Passes each new cluster map to the parts that depend on the role or on the slots.

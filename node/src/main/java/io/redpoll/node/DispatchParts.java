@@ -96,7 +96,7 @@ final class DispatchParts implements AutoCloseable {
         var disk = new DiskBackPressure(journal, state, pauses);
         // A virtual thread could wait for a carrier while the journal fills the memory.
         journal.file()
-                .setCongestionListener(
+                .setLagStateListener(
                         () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::onCongestionChanged));
     }
 

@@ -86,11 +86,11 @@ final class GracefulShutdown implements Shutdown {
     /// @param name the name of the signal, such as `SIGTERM`
     void onSignal(String name, ShutdownFlags flags) {
         LOG.log(Level.INFO, "Received {0} scheduling shutdown...", name);
-        var saving = flags.save() ? Saving.YES : flags.noSave() ? Saving.NO : Saving.AS_CONFIGURED;
+        var saving = flags.forcesSave() ? Saving.YES : flags.skipsSave() ? Saving.NO : Saving.AS_CONFIGURED;
         start(
                 saving,
-                flags.now(),
-                flags.force(),
+                flags.skipsReplicaWait(),
+                flags.ignoresErrors(),
                 () -> LOG.log(
                         Level.WARNING, "Errors trying to shut down the server. Check the logs for more information."));
     }

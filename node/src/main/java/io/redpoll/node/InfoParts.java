@@ -73,7 +73,7 @@ final class InfoParts {
                         () -> server.get().port(),
                         () -> server.get().listenerInfoLines(),
                         ProcessConfig.of(config).supervisionMode(),
-                        config.file()),
+                        config.configFile()),
                 new ClientsSection(
                         clients.sessions, clients.limits, observers.keyWaits, observers.keyspaceObservers.watches()),
                 new MemorySection(

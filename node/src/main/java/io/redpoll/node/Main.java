@@ -151,13 +151,13 @@ public final class Main {
         });
         LOG.log(
                 Level.INFO,
-                config.file() == null
+                config.configFile() == null
                         ? "No config file given: using the defaults and the command-line options"
                         : "Configuration loaded");
     }
 
     private static boolean isConfiguredAsReplica(Config config) {
-        return ReplicationConfig.of(config).master().isPresent()
+        return ReplicationConfig.of(config).masterAddress().isPresent()
                 || ClusterConfig.of(config).isEnabled();
     }
 
@@ -165,13 +165,13 @@ public final class Main {
     private static void handleSignals(GracefulShutdown shutdown, Config config) {
         Signals.registerHandler(
                 "TERM",
-                () -> shutdown.onSignal("SIGTERM", ProcessConfig.of(config).sigtermFlags()));
+                () -> shutdown.onSignal("SIGTERM", ProcessConfig.of(config).shutdownFlagsOnSigterm()));
         Signals.registerHandler("INT", () -> {
             if (shutdown.isInProgress()) {
                 LOG.log(Level.WARNING, "Received a second SIGINT: exiting now, without saving");
                 Runtime.getRuntime().halt(1);
             }
-            shutdown.onSignal("SIGINT", ProcessConfig.of(config).sigintFlags());
+            shutdown.onSignal("SIGINT", ProcessConfig.of(config).shutdownFlagsOnSigint());
         });
         Signals.registerHandler("HUP", () -> {});
     }

@@ -167,8 +167,8 @@ public final class Node implements AutoCloseable {
         var state = new ServingState(ClusterConfig.of(config).isEnabled(), nodeId);
         state.addRestrictions(ServingState.LOADING | ServingState.REPLICA);
         state.setPreferredEndpoint(
-                config.subscribe(ClusterConfig::of, next -> state.setPreferredEndpoint(next.preferredEndpoint()))
-                        .preferredEndpoint());
+                config.subscribe(ClusterConfig::of, next -> state.setPreferredEndpoint(next.preferredEndpointType()))
+                        .preferredEndpointType());
         return state;
     }
 
@@ -204,7 +204,10 @@ public final class Node implements AutoCloseable {
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
             server.listenExternal(
-                    serverConfig.bindAddresses(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());
+                    serverConfig.bindAddresses(),
+                    external.externalPort(),
+                    external.externalTlsPort(),
+                    serverConfig.tcpBacklog());
         }
         config.subscribe(ServerConfig::of, this::rebindServer);
         if (monitoring.openHttpPort()) {
@@ -232,7 +235,7 @@ public final class Node implements AutoCloseable {
         if (serverConfig.tlsPort() != 0) {
             LOG.log(Level.INFO, "Ready to accept connections tls");
         }
-        if (!serverConfig.unixSocket().isEmpty()) {
+        if (!serverConfig.unixSocketPath().isEmpty()) {
             LOG.log(Level.INFO, "Ready to accept connections unix");
         }
     }
@@ -292,7 +295,7 @@ public final class Node implements AutoCloseable {
     String progressText() {
         if (state.hasRestriction(ServingState.LOADING)) {
             return "Loading %.0f %%"
-                    .formatted(persistence.recovery().loader().progress().percent());
+                    .formatted(persistence.recovery().loader().progress().loadedPercent());
         }
         return gracefulShutdown.isInProgress() ? "Ending" : "";
     }
@@ -367,12 +370,12 @@ public final class Node implements AutoCloseable {
     }
 
     private static int eventLoopCount(ServerConfig config) {
-        if (config.ioThreads() > Cores.EVENT_LOOPS_MAX) {
+        if (config.ioThreadCount() > Cores.EVENT_LOOPS_MAX) {
             LOG.log(
                     Level.WARNING,
                     "io-threads is {0}, but the memory limit of the process allows only {1}. Raise it, or -Xmx",
-                    new Object[] {config.ioThreads(), Cores.EVENT_LOOPS_MAX});
+                    new Object[] {config.ioThreadCount(), Cores.EVENT_LOOPS_MAX});
         }
-        return Math.min(config.ioThreads(), Cores.EVENT_LOOPS_MAX);
+        return Math.min(config.ioThreadCount(), Cores.EVENT_LOOPS_MAX);
     }
 }

@@ -127,7 +127,7 @@ final class NodeCommands {
 
     private static CommandTable createTableWithRenames(List<Family> families, Config config) throws IOException {
         try {
-            return CommandTable.of(families, RenamedCommands.of(config).newNames());
+            return CommandTable.of(families, RenamedCommands.of(config).newNameByOriginalName());
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -81,7 +81,7 @@ final class NodeMetrics implements MultiCollector {
 
     private void addSlowLogMetrics(Scrape scrape) {
         scrape.add("redis_slowlog_length", "Entries of SLOWLOG.", slowLog.size());
-        var last = slowLog.latest(1);
+        var last = slowLog.latestEntries(1);
         scrape.add(
                 "redis_slowlog_last_id",
                 "The id of the last entry of SLOWLOG.",

@@ -26,10 +26,10 @@ final class ObserverParts {
                 storage.keyspaceConfig::maxmemoryBytes);
         pubSubConfig.set(core.config().subscribe(PubSubConfig::of, next -> {
             pubSubConfig.set(next);
-            notifications.setEnabledClasses(next.keyspaceEvents());
+            notifications.setEnabledClasses(next.notifiedEventClasses());
             tracking.evictToLimit();
         }));
-        notifications.setEnabledClasses(pubSubConfig.get().keyspaceEvents());
+        notifications.setEnabledClasses(pubSubConfig.get().notifiedEventClasses());
         keyWaits = new KeyWaits(core.state());
         keyspaceObservers = new KeyspaceObservers(
                 core.keyspace(), core.counters(), tracking, notifications, keyWaits, moreObservers);

@@ -31,7 +31,7 @@ final class PeriodicParts implements AutoCloseable {
             AclParts acl) {
         var member = replication.shardMember;
         var control = cluster == null ? null : cluster.controlLink();
-        LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.processedCommands)
+        LongSupplier operations = () -> core.counters().sumOverEventLoops(loop -> loop.processedCommands)
                 + core.keyspace().changeCount();
         blockingTasks = new PeriodicTasks(blockingTimer, operations);
         blockingTasks.add(persistence.rewriter()::requestIfDue);
@@ -65,8 +65,8 @@ final class PeriodicParts implements AutoCloseable {
     }
 
     void start() {
-        nonBlockingTasks.start();
-        blockingTasks.start();
+        nonBlockingTasks.scheduleNextRun();
+        blockingTasks.scheduleNextRun();
     }
 
     /// Stops the blocking tasks. The quick ones stop with the node's timer.

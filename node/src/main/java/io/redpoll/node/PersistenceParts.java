@@ -98,7 +98,7 @@ final class PersistenceParts implements AutoCloseable {
                 MonotonicClock.SYSTEM,
                 state,
                 recovery.missingWrites()::isDataLost);
-        diskSpace = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
+        diskSpace = new DiskSpace(() -> JournalDirectives.of(config).dataDirectory(), MonotonicClock.SYSTEM);
         config.subscribe(SnapshotConfig::of, next -> saver.updateWriteRefusal());
         config.subscribe(JournalDirectives::of, next -> {
             journal.configure(next);
@@ -151,7 +151,7 @@ final class PersistenceParts implements AutoCloseable {
                 recovery,
                 rewriter,
                 snapshotStarter,
-                () -> JournalDirectives.of(config).directory());
+                () -> JournalDirectives.of(config).dataDirectory());
     }
 
     InfoSection createInfoSection() {

@@ -29,7 +29,7 @@ final class ScriptingParts implements AutoCloseable {
                 longCommands,
                 timer,
                 () -> ScriptConfig.of(config).busyReplyThresholdMs(),
-                ServerConfig.dialect(config).redisVersion());
+                ServerConfig.dialect(config).reportedRedisVersion());
         cache = new ScriptCache(core.counters().evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);

@@ -48,14 +48,14 @@ final class StateDirectory implements AutoCloseable {
     ///
     /// @throws IOException if another node uses the directory; in cluster mode, with the same message as Redis
     static StateDirectory open(Config config) throws IOException {
-        var directory = JournalDirectives.of(config).directory();
+        var directory = JournalDirectives.of(config).dataDirectory();
         int port = ServerConfig.of(config).port();
         if (ClusterConfig.of(config).isEnabled()) {
             var opened = lock(directory.resolve(ClusterConfig.stateSubdirectory(config)), port);
             if (opened == null) {
                 throw new IOException(
                         "Sorry, the cluster configuration file %s is already used by a different Redis Cluster node. Please make sure that different nodes use different cluster configuration files, or another dir."
-                                .formatted(ClusterConfig.configFile(config)));
+                                .formatted(ClusterConfig.clusterConfigFileName(config)));
             }
             return opened;
         }

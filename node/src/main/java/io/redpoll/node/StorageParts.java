@@ -40,7 +40,7 @@ final class StorageParts {
         keyspace = new Keyspace(keyspaceConfig, slab, clock);
         var journalConfig = JournalDirectives.of(config);
         journal = new Journal(journalConfig);
-        dataDirectory = journalConfig.directory();
+        dataDirectory = journalConfig.dataDirectory();
         diskReserve = new DiskReserve(rawDisk, journal.file());
         disk = new ReservingDisk(rawDisk, diskReserve);
         random = new SecureRandom();

@@ -65,7 +65,7 @@ class BrokenRulesTest {
     /// The position after the record that begins an epoch.
     private static long endOfNoOp(EpochTable.Start start) {
         return start.offset()
-                + Frame.sizeForPayload(Long.BYTES + start.coordinator().length());
+                + Frame.frameBytesForPayload(Long.BYTES + start.coordinator().length());
     }
 
     @Test
@@ -202,7 +202,7 @@ class BrokenRulesTest {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
                 long end = sent.getPosition().getOffset();
-                for (var start : history.starts().reversed()) {
+                for (var start : history.epochStarts().reversed()) {
                     if (endOfNoOp(start) == end) {
                         end = start.offset();
                     }
@@ -237,7 +237,7 @@ class BrokenRulesTest {
                 if (sent.getFull() || history.getLast().getEpoch() == sent.getEpoch()) {
                     return sent;
                 }
-                var first = EpochTables.fromWire(history).starts().getFirst();
+                var first = EpochTables.fromWire(history).epochStarts().getFirst();
                 return sent.toBuilder().setCommonOffset(endOfNoOp(first)).build();
             }
         });

@@ -126,7 +126,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         journal = new Journal(CONFIG);
         try {
             loaded = load(data);
-            journal.resetTo(loaded.endPosition(), loaded.epochs());
+            journal.resetTo(loaded.endPosition(), loaded.epochHistory());
             writer = newWriter(loaded);
         } catch (IOException e) {
             journal.close();
@@ -284,7 +284,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     @Override
     public void onEpochBegun() {
         machine.cluster()
-                .becameMaster(machine, identity.nodeId(), journal.epochs().epoch());
+                .becameMaster(machine, identity.nodeId(), journal.epochHistory().epoch());
         write();
     }
 
@@ -533,7 +533,9 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     /// If the node has keys from a damaged file and the master has none, its log asks the operator to decide.
     @Override
     public boolean allowsDataReplacement(Master master, String loss) {
-        if (machine.disk().isDamaged() && journal.epochs().starts().isEmpty() && loss.contains("no common history")) {
+        if (machine.disk().isDamaged()
+                && journal.epochHistory().epochStarts().isEmpty()
+                && loss.contains("no common history")) {
             machine.after(this, machine.world.milliseconds(1, 600), machine::restartEmpty);
         }
         return false;
@@ -592,7 +594,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         journal.appendFrames(offset, buffer, frames.length);
         for (int at = 0; at < frames.length; at += Frame.totalBytes(buffer + at)) {
             long frame = buffer + at;
-            if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
+            if ((Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
                 var text = new byte[Frame.payloadLength(frame)];
                 Memory.copy(Frame.payloadAddress(frame), text, 0, text.length);
                 data.runAll(new String(text, StandardCharsets.ISO_8859_1));
@@ -643,7 +645,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         writer.close();
         boolean isCut = true;
         try {
-            var ignored = new AofRollback(CONFIG, machine.disk()).truncateAt(position);
+            var ignored = new AofRollback(CONFIG, machine.disk()).truncateAndSaveRemovedRecords(position);
         } catch (JournalException beforeTheIncrements) {
             isCut = false;
         }
@@ -651,7 +653,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         var left = load(before);
         if (isCut) {
             data = before;
-            journal.resetTo(left.endPosition(), left.epochs());
+            journal.resetTo(left.endPosition(), left.epochHistory());
         }
         writer = newWriter(left);
         return isCut && journal.end() == position;

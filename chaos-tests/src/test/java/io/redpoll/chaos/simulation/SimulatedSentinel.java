@@ -246,7 +246,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
         Call<PromiseReply> promise = process -> {
             var reply = process.promise(request);
             promised.put(reply.getNodeId() + request.getEpoch(), reply.getPosition());
-            return interference.promise(reply, process.journal().epochs());
+            return interference.promise(reply, process.journal().epochHistory());
         };
         request(node, promise, reply -> then.accept(reply), () -> then.accept(null));
     }

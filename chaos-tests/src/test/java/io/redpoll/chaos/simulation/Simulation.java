@@ -125,7 +125,7 @@ final class Simulation {
         var journal = masters.getFirst().journal();
         return running.stream()
                 .allMatch(node -> node.journal().end() == journal.end()
-                        && node.journal().epochs().equals(journal.epochs())
+                        && node.journal().epochHistory().equals(journal.epochHistory())
                         && node.journal().file().durable() == journal.end());
     }
 

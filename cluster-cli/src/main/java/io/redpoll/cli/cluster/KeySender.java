@@ -58,9 +58,9 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
         }
         var master = masters.get(target.nodeIndexOf(entry.slot()));
         master.selectDatabase(entry.database());
-        long bytes = entry.payloadBytes();
+        long bytes = entry.dumpPayloadBytes();
         if (bytes >= STREAMED_PAYLOAD_BYTES_MIN) {
-            master.send(List.of(before), bytes, entry::writePayload, options);
+            master.send(List.of(before), bytes, entry::writeDumpPayload, options);
         } else {
             master.send(Stream.of(Stream.of(before), Stream.of(dumpPayload(entry)), options.stream())
                     .flatMap(words -> words)
@@ -75,9 +75,9 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
     }
 
     private static byte[] dumpPayload(RdbFile.Entry entry) {
-        var payload = new ByteArrayOutputStream((int) entry.payloadBytes());
+        var payload = new ByteArrayOutputStream((int) entry.dumpPayloadBytes());
         try {
-            entry.writePayload(payload);
+            entry.writeDumpPayload(payload);
         } catch (IOException e) {
             throw new AssertionError("writing to memory cannot fail", e);
         }

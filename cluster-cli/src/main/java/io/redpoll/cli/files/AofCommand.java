@@ -69,7 +69,7 @@ public final class AofCommand {
                     .put("increments", found.incrementalFileCount())
                     .put("epoch", found.lastEpoch())
                     .put("verifiedEnd", found.verifiedEndPosition())
-                    .put("edited", found.isEdited())
+                    .put("edited", found.wasExternallyEdited())
                     .put("tornBytes", found.tornTailBytes());
             var problems = json.putArray("problems");
             found.problems().forEach(problems::add);
@@ -79,7 +79,7 @@ public final class AofCommand {
             terminal.printLine("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
                     .formatted(
                             found.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
-                            config.appendDirectoryPath(),
+                            config.aofDirectoryPath(),
                             Terminal.formatNumber(base.contents.keyCount()),
                             Terminal.formatNumber(found.commandCount()),
                             found.incrementalFileCount(),
@@ -103,7 +103,7 @@ public final class AofCommand {
             var ok = terminal.styled(Style.GOOD, "[OK]");
             accepted.forEach(file -> terminal.printLine("%s %s is accepted as it is now".formatted(ok, file)));
             if (accepted.isEmpty()) {
-                terminal.printLine("%s %s has no changes to accept".formatted(ok, config.appendDirectoryPath()));
+                terminal.printLine("%s %s has no changes to accept".formatted(ok, config.aofDirectoryPath()));
             }
             return 0;
         } catch (IOException e) {
@@ -142,7 +142,7 @@ public final class AofCommand {
         var from = LogDirectory.findConfig(path);
         var copy = new AofTruncatedCopy(
                 from,
-                JournalConfig.defaults(to, from.appendDirectoryName(), from.appendFileName()),
+                JournalConfig.defaults(to, from.aofDirectoryName(), from.aofFileName()),
                 Disk.system(),
                 new Base());
         var result = writeTruncatedCopy(copy, at);
@@ -152,7 +152,7 @@ public final class AofCommand {
                         to,
                         result.endPosition(),
                         Terminal.formatNumber(result.commandCount()),
-                        result.isWholeLog() ? "; nothing was left out" : ""));
+                        result.hasCopiedEverything() ? "; nothing was left out" : ""));
         return 0;
     }
 

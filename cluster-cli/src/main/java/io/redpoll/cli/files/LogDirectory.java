@@ -21,7 +21,7 @@ final class LogDirectory {
         }
         var manifests = listManifests(path);
         if (manifests.isEmpty()) {
-            manifests = listManifests(JournalConfig.defaults(path).appendDirectoryPath());
+            manifests = listManifests(JournalConfig.defaults(path).aofDirectoryPath());
         }
         if (manifests.size() != 1) {
             throw new OperatorException("%s has %s: name the manifest of an append-only file, or its directory"

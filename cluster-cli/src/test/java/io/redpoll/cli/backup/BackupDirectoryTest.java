@@ -176,8 +176,8 @@ class BackupDirectoryTest {
             public void onEntry(RdbFile.Entry entry) {
                 shown.add(new String(entry.key(), ISO_8859_1) + " " + entry.expiresAtMs());
                 var payload = new ByteArrayOutputStream();
-                assertDoesNotThrow(() -> entry.writePayload(payload));
-                assertEquals(payload.size(), entry.payloadBytes());
+                assertDoesNotThrow(() -> entry.writeDumpPayload(payload));
+                assertEquals(payload.size(), entry.dumpPayloadBytes());
                 payloads.add(payload.toByteArray());
             }
         };

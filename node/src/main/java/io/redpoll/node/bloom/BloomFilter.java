@@ -32,31 +32,31 @@ public final class BloomFilter {
         TOO_LARGE
     }
 
-    /// The most bytes of a [#chunkFrom(long)].
-    private static final int CHUNK_BYTES_MAX = 256 << 10;
+    /// The most bytes of a [#scanDumpChunkFrom(long)].
+    private static final int SCANDUMP_CHUNK_BYTES_MAX = 256 << 10;
 
     private static final long HASH_SEED = 0xc6a4a7935bd1e995L;
 
     // The root block.
-    private static final int SUB_FILTER_COUNT_AT = 0;
-    private static final int IS_SCALING_AT = 4;
-    private static final int EXPANSION_AT = 8;
-    private static final int SUB_FILTER_ENTRIES_AT = 16;
+    private static final int SUB_FILTER_COUNT_OFFSET = 0;
+    private static final int IS_SCALING_OFFSET = 4;
+    private static final int EXPANSION_OFFSET = 8;
+    private static final int SUB_FILTER_ENTRIES_OFFSET = 16;
 
     // The entry of a sub-filter in the root block. Its array of bits is a block of its own.
-    private static final int BIT_ARRAY_AT = 0;
-    private static final int BIT_COUNT_AT = 8;
-    private static final int HASH_COUNT_AT = 16;
-    private static final int ITEM_COUNT_AT = 24;
-    private static final int CAPACITY_AT = 32;
-    private static final int ERROR_RATE_AT = 40;
-    private static final int BITS_PER_ITEM_AT = 48;
+    private static final int BIT_ARRAY_ADDRESS_OFFSET = 0;
+    private static final int BIT_COUNT_OFFSET = 8;
+    private static final int HASH_COUNT_OFFSET = 16;
+    private static final int ITEM_COUNT_OFFSET = 24;
+    private static final int CAPACITY_OFFSET = 32;
+    private static final int ERROR_RATE_OFFSET = 40;
+    private static final int BITS_PER_ITEM_OFFSET = 48;
     private static final int SUB_FILTER_ENTRY_BYTES = 56;
 
-    private long rootAddress;
+    private long headerAddress;
 
-    public BloomFilter(long rootAddress) {
-        this.rootAddress = rootAddress;
+    public BloomFilter(long headerAddress) {
+        this.headerAddress = headerAddress;
     }
 
     /// Allocates a filter in which no bit is set.
@@ -69,76 +69,77 @@ public final class BloomFilter {
 
     /// Allocates the root block of a filter, which takes over the arrays of bits.
     ///
-    /// @param arrays returns the address for the index of a sub-filter
-    static BloomFilter fromBitArrays(SlabCache cache, BloomLayout layout, IntToLongFunction arrays) {
+    /// @param bitArrayAddressOf returns the address for the index of a sub-filter
+    static BloomFilter fromBitArrays(SlabCache cache, BloomLayout layout, IntToLongFunction bitArrayAddressOf) {
         var subFilters = layout.subFilters();
-        var filter = new BloomFilter(cache.allocate(rootBytes(subFilters.size())));
-        Memory.putInt(filter.rootAddress + SUB_FILTER_COUNT_AT, subFilters.size());
-        Memory.putInt(filter.rootAddress + IS_SCALING_AT, layout.isScaling() ? 1 : 0);
-        Memory.putLong(filter.rootAddress + EXPANSION_AT, layout.expansion());
+        var filter = new BloomFilter(cache.allocate(headerBytes(subFilters.size())));
+        Memory.putInt(filter.headerAddress + SUB_FILTER_COUNT_OFFSET, subFilters.size());
+        Memory.putInt(filter.headerAddress + IS_SCALING_OFFSET, layout.isScaling() ? 1 : 0);
+        Memory.putLong(filter.headerAddress + EXPANSION_OFFSET, layout.expansion());
         for (int i = 0; i < subFilters.size(); i++) {
-            filter.writeSubFilterEntry(i, subFilters.get(i), arrays.applyAsLong(i));
+            filter.writeSubFilterEntry(i, subFilters.get(i), bitArrayAddressOf.applyAsLong(i));
         }
         return filter;
     }
 
     private static long allocateBitArray(SlabCache cache, SubFilter filter) {
-        long array = cache.allocate(filter.bitArrayBytes());
-        Memory.fill(array, filter.bitArrayBytes(), (byte) 0);
-        return array;
+        long bitArrayAddress = cache.allocate(filter.bitArrayBytes());
+        Memory.fill(bitArrayAddress, filter.bitArrayBytes(), (byte) 0);
+        return bitArrayAddress;
     }
 
-    private void writeSubFilterEntry(int index, SubFilter filter, long array) {
-        writeEntryField(index, BIT_ARRAY_AT, array);
-        writeEntryField(index, BIT_COUNT_AT, filter.bitCount());
-        writeEntryField(index, HASH_COUNT_AT, filter.hashCount());
-        writeEntryField(index, ITEM_COUNT_AT, filter.itemCount());
-        writeEntryField(index, CAPACITY_AT, filter.capacity());
-        writeEntryField(index, ERROR_RATE_AT, Double.doubleToRawLongBits(filter.errorRate()));
-        writeEntryField(index, BITS_PER_ITEM_AT, Double.doubleToRawLongBits(filter.bitsPerItem()));
+    private void writeSubFilterEntry(int subFilterIndex, SubFilter filter, long bitArrayAddress) {
+        writeEntryField(subFilterIndex, BIT_ARRAY_ADDRESS_OFFSET, bitArrayAddress);
+        writeEntryField(subFilterIndex, BIT_COUNT_OFFSET, filter.bitCount());
+        writeEntryField(subFilterIndex, HASH_COUNT_OFFSET, filter.hashCount());
+        writeEntryField(subFilterIndex, ITEM_COUNT_OFFSET, filter.itemCount());
+        writeEntryField(subFilterIndex, CAPACITY_OFFSET, filter.capacity());
+        writeEntryField(subFilterIndex, ERROR_RATE_OFFSET, Double.doubleToRawLongBits(filter.errorRate()));
+        writeEntryField(subFilterIndex, BITS_PER_ITEM_OFFSET, Double.doubleToRawLongBits(filter.bitsPerItem()));
     }
 
     /// The address of the root block, which changes when the filter grows.
-    public long rootAddress() {
-        return rootAddress;
+    public long headerAddress() {
+        return headerAddress;
     }
 
     public BloomLayout layout() {
         return new BloomLayout(
                 isScaling(),
-                Memory.getLong(rootAddress + EXPANSION_AT),
+                Memory.getLong(headerAddress + EXPANSION_OFFSET),
                 IntStream.range(0, subFilterCount()).mapToObj(this::subFilter).toList());
     }
 
-    private SubFilter subFilter(int index) {
+    private SubFilter subFilter(int subFilterIndex) {
         return new SubFilter(
-                readEntryField(index, CAPACITY_AT),
-                Double.longBitsToDouble(readEntryField(index, ERROR_RATE_AT)),
-                Double.longBitsToDouble(readEntryField(index, BITS_PER_ITEM_AT)),
-                readEntryField(index, HASH_COUNT_AT),
-                readEntryField(index, BIT_COUNT_AT),
-                readEntryField(index, ITEM_COUNT_AT));
+                readEntryField(subFilterIndex, CAPACITY_OFFSET),
+                Double.longBitsToDouble(readEntryField(subFilterIndex, ERROR_RATE_OFFSET)),
+                Double.longBitsToDouble(readEntryField(subFilterIndex, BITS_PER_ITEM_OFFSET)),
+                readEntryField(subFilterIndex, HASH_COUNT_OFFSET),
+                readEntryField(subFilterIndex, BIT_COUNT_OFFSET),
+                readEntryField(subFilterIndex, ITEM_COUNT_OFFSET));
     }
 
     /// Whether this many new items fit without another sub-filter.
-    public boolean hasRoomFor(long items) {
-        int last = subFilterCount() - 1;
-        return readEntryField(last, ITEM_COUNT_AT) + items <= readEntryField(last, CAPACITY_AT);
+    public boolean hasRoomFor(long newItemCount) {
+        int lastSubFilterIndex = subFilterCount() - 1;
+        return readEntryField(lastSubFilterIndex, ITEM_COUNT_OFFSET) + newItemCount
+                <= readEntryField(lastSubFilterIndex, CAPACITY_OFFSET);
     }
 
-    /// Like [BloomLayout#probesMax()], without allocating.
-    public long probesMax() {
+    /// Like [BloomLayout#bitProbesPerLookupMax()], without allocating.
+    public long bitProbesPerLookupMax() {
         long probes = 0;
         for (int i = 0; i < subFilterCount(); i++) {
-            probes += readEntryField(i, HASH_COUNT_AT);
+            probes += readEntryField(i, HASH_COUNT_OFFSET);
         }
         return probes;
     }
 
     /// False if the item was certainly never added.
     public boolean mayContain(Slice item) {
-        long a = hash(item, HASH_SEED);
-        return mayContain(a, hash(item, a));
+        long firstHash = hash(item, HASH_SEED);
+        return mayContain(firstHash, hash(item, firstHash));
     }
 
     private boolean mayContain(long firstHash, long secondHash) {
@@ -150,13 +151,13 @@ public final class BloomFilter {
         return false;
     }
 
-    private boolean areAllBitsSet(int index, long firstHash, long secondHash) {
-        long array = readEntryField(index, BIT_ARRAY_AT);
-        long bits = readEntryField(index, BIT_COUNT_AT);
-        long hashes = readEntryField(index, HASH_COUNT_AT);
-        for (long i = 0; i < hashes; i++) {
-            long bit = Long.remainderUnsigned(firstHash + i * secondHash, bits);
-            if ((Memory.getByte(array + (bit >>> 3)) & (1 << (bit & 7))) == 0) {
+    private boolean areAllBitsSet(int subFilterIndex, long firstHash, long secondHash) {
+        long bitArrayAddress = readEntryField(subFilterIndex, BIT_ARRAY_ADDRESS_OFFSET);
+        long bitCount = readEntryField(subFilterIndex, BIT_COUNT_OFFSET);
+        long hashCount = readEntryField(subFilterIndex, HASH_COUNT_OFFSET);
+        for (long i = 0; i < hashCount; i++) {
+            long bitIndex = Long.remainderUnsigned(firstHash + i * secondHash, bitCount);
+            if ((Memory.getByte(bitArrayAddress + (bitIndex >>> 3)) & (1 << (bitIndex & 7))) == 0) {
                 return false;
             }
         }
@@ -166,40 +167,41 @@ public final class BloomFilter {
     /// Adds an item, and a sub-filter if necessary. The caller has checked that there is
     /// [memory for that][BloomLayout#withRoomFor(long)].
     public Outcome add(Slice item, SlabCache cache) {
-        long a = hash(item, HASH_SEED);
-        long b = hash(item, a);
-        if (mayContain(a, b)) {
+        long firstHash = hash(item, HASH_SEED);
+        long secondHash = hash(item, firstHash);
+        if (mayContain(firstHash, secondHash)) {
             return Outcome.PRESENT;
         }
-        if (!hasRoomFor(1) && !tryGrow(cache)) {
+        if (!hasRoomFor(1) && !tryAddSubFilter(cache)) {
             return isScaling() ? Outcome.TOO_LARGE : Outcome.FULL;
         }
-        int last = subFilterCount() - 1;
-        long array = readEntryField(last, BIT_ARRAY_AT);
-        long bits = readEntryField(last, BIT_COUNT_AT);
-        long hashes = readEntryField(last, HASH_COUNT_AT);
-        for (long i = 0; i < hashes; i++) {
-            long bit = Long.remainderUnsigned(a + i * b, bits);
-            long at = array + (bit >>> 3);
-            Memory.putByte(at, (byte) (Memory.getByte(at) | (1 << (bit & 7))));
+        int lastSubFilterIndex = subFilterCount() - 1;
+        long bitArrayAddress = readEntryField(lastSubFilterIndex, BIT_ARRAY_ADDRESS_OFFSET);
+        long bitCount = readEntryField(lastSubFilterIndex, BIT_COUNT_OFFSET);
+        long hashCount = readEntryField(lastSubFilterIndex, HASH_COUNT_OFFSET);
+        for (long i = 0; i < hashCount; i++) {
+            long bitIndex = Long.remainderUnsigned(firstHash + i * secondHash, bitCount);
+            long byteAddress = bitArrayAddress + (bitIndex >>> 3);
+            Memory.putByte(byteAddress, (byte) (Memory.getByte(byteAddress) | (1 << (bitIndex & 7))));
         }
-        writeEntryField(last, ITEM_COUNT_AT, readEntryField(last, ITEM_COUNT_AT) + 1);
+        writeEntryField(
+                lastSubFilterIndex, ITEM_COUNT_OFFSET, readEntryField(lastSubFilterIndex, ITEM_COUNT_OFFSET) + 1);
         return Outcome.ADDED;
     }
 
-    private boolean tryGrow(SlabCache cache) {
-        var grown = layout().withNextSubFilter();
-        if (grown == null) {
+    private boolean tryAddSubFilter(SlabCache cache) {
+        var grownLayout = layout().withNextSubFilter();
+        if (grownLayout == null) {
             return false;
         }
         int count = subFilterCount();
-        long larger = cache.allocate(rootBytes(count + 1));
-        Memory.copy(rootAddress, larger, rootBytes(count));
-        cache.free(rootAddress, rootBytes(count));
-        rootAddress = larger;
-        Memory.putInt(rootAddress + SUB_FILTER_COUNT_AT, count + 1);
-        var added = grown.subFilters().getLast();
-        writeSubFilterEntry(count, added, allocateBitArray(cache, added));
+        long newHeaderAddress = cache.allocate(headerBytes(count + 1));
+        Memory.copy(headerAddress, newHeaderAddress, headerBytes(count));
+        cache.free(headerAddress, headerBytes(count));
+        headerAddress = newHeaderAddress;
+        Memory.putInt(headerAddress + SUB_FILTER_COUNT_OFFSET, count + 1);
+        var newSubFilter = grownLayout.subFilters().getLast();
+        writeSubFilterEntry(count, newSubFilter, allocateBitArray(cache, newSubFilter));
         return true;
     }
 
@@ -209,71 +211,74 @@ public final class BloomFilter {
 
     /// The bits from an offset to the end of its sub-filter, in place; empty if no sub-filter has this offset.
     ///
-    /// @param offset in bytes, as if all arrays followed each other
-    public Slice bitsFrom(long offset) {
-        long left = offset;
-        for (int i = 0; i < subFilterCount() && left >= 0; i++) {
-            if (left < bitArrayBytes(i)) {
-                return new Slice().point(readEntryField(i, BIT_ARRAY_AT) + left, (int) (bitArrayBytes(i) - left));
+    /// @param byteOffset in bytes, as if all arrays followed each other
+    public Slice bitArrayRestFrom(long byteOffset) {
+        long remainingOffset = byteOffset;
+        for (int i = 0; i < subFilterCount() && remainingOffset >= 0; i++) {
+            if (remainingOffset < bitArrayBytes(i)) {
+                return new Slice().point(readEntryField(i, BIT_ARRAY_ADDRESS_OFFSET) + remainingOffset, (int)
+                        (bitArrayBytes(i) - remainingOffset));
             }
-            left -= bitArrayBytes(i);
+            remainingOffset -= bitArrayBytes(i);
         }
-        return new Slice().point(rootAddress, 0);
+        return new Slice().point(headerAddress, 0);
     }
 
-    /// Like [#bitsFrom(long)], but short enough for one reply or command.
-    public Slice chunkFrom(long offset) {
-        var bits = bitsFrom(offset);
-        return bits.point(bits.address(), Math.min(bits.length(), CHUNK_BYTES_MAX));
+    /// Like [#bitArrayRestFrom(long)], but short enough for one reply or command.
+    public Slice scanDumpChunkFrom(long byteOffset) {
+        var bits = bitArrayRestFrom(byteOffset);
+        return bits.point(bits.address(), Math.min(bits.length(), SCANDUMP_CHUNK_BYTES_MAX));
     }
 
     /// The number of sub-filters.
     int subFilterCount() {
-        return Memory.getInt(rootAddress + SUB_FILTER_COUNT_AT);
+        return Memory.getInt(headerAddress + SUB_FILTER_COUNT_OFFSET);
     }
 
     /// The memory of all blocks.
     long allocatedBytes() {
-        long bytes = SizeClass.roundUp(rootBytes(subFilterCount()));
+        long bytes = SizeClass.roundUpToBlockBytes(headerBytes(subFilterCount()));
         for (int i = 0; i < subFilterCount(); i++) {
-            bytes += SizeClass.roundUp(bitArrayBytes(i));
+            bytes += SizeClass.roundUpToBlockBytes(bitArrayBytes(i));
         }
         return bytes;
     }
 
     /// Replaces each block by the result of a function of its address and its size; the root block first.
-    void replaceBlocks(LongBinaryOperator replacement) {
-        rootAddress = replacement.applyAsLong(rootAddress, rootBytes(subFilterCount()));
+    void relocateBlocks(LongBinaryOperator newAddressOfBlock) {
+        headerAddress = newAddressOfBlock.applyAsLong(headerAddress, headerBytes(subFilterCount()));
         for (int i = 0; i < subFilterCount(); i++) {
             writeEntryField(
-                    i, BIT_ARRAY_AT, replacement.applyAsLong(readEntryField(i, BIT_ARRAY_AT), bitArrayBytes(i)));
+                    i,
+                    BIT_ARRAY_ADDRESS_OFFSET,
+                    newAddressOfBlock.applyAsLong(readEntryField(i, BIT_ARRAY_ADDRESS_OFFSET), bitArrayBytes(i)));
         }
     }
 
     void free(SlabCache cache) {
         for (int i = 0; i < subFilterCount(); i++) {
-            cache.free(readEntryField(i, BIT_ARRAY_AT), bitArrayBytes(i));
+            cache.free(readEntryField(i, BIT_ARRAY_ADDRESS_OFFSET), bitArrayBytes(i));
         }
-        cache.free(rootAddress, rootBytes(subFilterCount()));
+        cache.free(headerAddress, headerBytes(subFilterCount()));
     }
 
     private boolean isScaling() {
-        return Memory.getInt(rootAddress + IS_SCALING_AT) != 0;
+        return Memory.getInt(headerAddress + IS_SCALING_OFFSET) != 0;
     }
 
-    private long bitArrayBytes(int index) {
-        return readEntryField(index, BIT_COUNT_AT) / Byte.SIZE;
+    private long bitArrayBytes(int subFilterIndex) {
+        return readEntryField(subFilterIndex, BIT_COUNT_OFFSET) / Byte.SIZE;
     }
 
-    static long rootBytes(int subFilterCount) {
-        return SUB_FILTER_ENTRIES_AT + (long) SUB_FILTER_ENTRY_BYTES * subFilterCount;
+    static long headerBytes(int subFilterCount) {
+        return SUB_FILTER_ENTRIES_OFFSET + (long) SUB_FILTER_ENTRY_BYTES * subFilterCount;
     }
 
-    private long readEntryField(int index, int field) {
-        return Memory.getLong(rootAddress + rootBytes(index) + field);
+    private long readEntryField(int subFilterIndex, int fieldOffset) {
+        return Memory.getLong(headerAddress + headerBytes(subFilterIndex) + fieldOffset);
     }
 
-    private void writeEntryField(int index, int field, long value) {
-        Memory.putLong(rootAddress + rootBytes(index) + field, value);
+    private void writeEntryField(int subFilterIndex, int fieldOffset, long value) {
+        Memory.putLong(headerAddress + headerBytes(subFilterIndex) + fieldOffset, value);
     }
 }

@@ -39,47 +39,47 @@ public final class BloomFilterType implements ModuleType {
     }
 
     @Override
-    public long blockCount(long root) {
-        return 1L + new BloomFilter(root).subFilterCount();
+    public long allocatedBlockCount(long rootAddress) {
+        return 1L + new BloomFilter(rootAddress).subFilterCount();
     }
 
     @Override
-    public long memoryBytes(long root) {
-        return new BloomFilter(root).allocatedBytes();
+    public long memoryBytes(long rootAddress) {
+        return new BloomFilter(rootAddress).allocatedBytes();
     }
 
     @Override
-    public void free(SlabCache cache, long root) {
-        new BloomFilter(root).free(cache);
+    public void free(SlabCache cache, long rootAddress) {
+        new BloomFilter(rootAddress).free(cache);
     }
 
     @Override
-    public long copy(SlabCache cache, long root) {
+    public long copy(SlabCache cache, long rootAddress) {
         return moveBlocks(
                 (block, bytes) -> {
-                    long copy = cache.allocate(bytes);
-                    Memory.copy(block, copy, bytes);
-                    return copy;
+                    long copyAddress = cache.allocate(bytes);
+                    Memory.copy(block, copyAddress, bytes);
+                    return copyAddress;
                 },
-                root);
+                rootAddress);
     }
 
     @Override
-    public long moveBlocks(LongBinaryOperator mover, long root) {
-        var filter = new BloomFilter(root);
-        filter.replaceBlocks(mover);
-        return filter.rootAddress();
+    public long moveBlocks(LongBinaryOperator mover, long rootAddress) {
+        var filter = new BloomFilter(rootAddress);
+        filter.relocateBlocks(mover);
+        return filter.headerAddress();
     }
 
     @Override
-    public void save(long root, ModuleOutput out) {
-        var filter = new BloomFilter(root);
+    public void saveToRdb(long rootAddress, ModuleOutput out) {
+        var filter = new BloomFilter(rootAddress);
         var layout = filter.layout();
         out.writeUnsigned(layout.itemCount());
         out.writeUnsigned(layout.subFilters().size());
         out.writeUnsigned(layout.optionFlags());
         out.writeUnsigned(layout.expansion());
-        long offset = 0;
+        long byteOffset = 0;
         for (var subFilter : layout.subFilters()) {
             out.writeUnsigned(subFilter.capacity());
             out.writeDouble(subFilter.errorRate());
@@ -87,77 +87,77 @@ public final class BloomFilterType implements ModuleType {
             out.writeDouble(subFilter.bitsPerItem());
             out.writeUnsigned(subFilter.bitCount());
             out.writeUnsigned(0);
-            out.writeString(filter.bitsFrom(offset));
+            out.writeString(filter.bitArrayRestFrom(byteOffset));
             out.writeUnsigned(subFilter.itemCount());
-            offset += subFilter.bitArrayBytes();
+            byteOffset += subFilter.bitArrayBytes();
         }
     }
 
     @Override
-    public long validateAndMeasure(ModuleInput in) throws ModuleDataException {
+    public long validateAndMeasureBytes(ModuleInput in) throws ModuleDataException {
         var layout = readLayout(in, _ -> {});
-        return BloomFilter.rootBytes(layout.subFilters().size()) + layout.bitArrayBytes();
+        return BloomFilter.headerBytes(layout.subFilters().size()) + layout.bitArrayBytes();
     }
 
     @Override
-    public long load(ModuleInput in, SlabCache cache) throws ModuleDataException {
-        var arrays = new ArrayList<Slice>();
+    public long loadFromRdb(ModuleInput in, SlabCache cache) throws ModuleDataException {
+        var bitArrays = new ArrayList<Slice>();
         try {
             var layout = readLayout(in, bits -> {
-                long array = cache.allocate(bits.length());
-                Memory.copy(bits.address(), array, bits.length());
-                arrays.add(new Slice().point(array, bits.length()));
+                long bitArrayAddress = cache.allocate(bits.length());
+                Memory.copy(bits.address(), bitArrayAddress, bits.length());
+                bitArrays.add(new Slice().point(bitArrayAddress, bits.length()));
             });
             return BloomFilter.fromBitArrays(
-                            cache, layout, index -> arrays.get(index).address())
-                    .rootAddress();
+                            cache, layout, index -> bitArrays.get(index).address())
+                    .headerAddress();
         } catch (ModuleDataException e) {
-            arrays.forEach(array -> cache.free(array.address(), array.length()));
+            bitArrays.forEach(array -> cache.free(array.address(), array.length()));
             throw e;
         }
     }
 
     /// @param onBitArray receives the bits of each sub-filter, which are valid during the call only
     private static BloomLayout readLayout(ModuleInput in, Consumer<Slice> onBitArray) throws ModuleDataException {
-        long items = in.readUnsigned();
-        long count = in.readUnsigned();
-        long options = in.readUnsigned();
+        long itemCount = in.readUnsigned();
+        long subFilterCount = in.readUnsigned();
+        long optionFlags = in.readUnsigned();
         long expansion = in.readUnsigned();
-        if (count > BloomLayout.SUB_FILTERS_MAX) {
+        if (subFilterCount > BloomLayout.SUB_FILTERS_MAX) {
             throw new ModuleDataException("the filter has too many sub-filters");
         }
         var subFilters = new ArrayList<SubFilter>();
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < subFilterCount; i++) {
             long capacity = in.readUnsigned();
             double errorRate = in.readDouble();
-            long hashes = in.readUnsigned();
+            long hashCount = in.readUnsigned();
             double bitsPerItem = in.readDouble();
-            long bits = in.readUnsigned();
+            long bitCount = in.readUnsigned();
             if (in.readUnsigned() != 0) {
                 throw new ModuleDataException("the filter has unsupported options");
             }
-            var array = in.readString();
-            if (bits != (long) Byte.SIZE * array.length()) {
+            var bitArray = in.readString();
+            if (bitCount != (long) Byte.SIZE * bitArray.length()) {
                 throw new ModuleDataException("an array of bits has the wrong length");
             }
-            onBitArray.accept(array);
-            subFilters.add(new SubFilter(capacity, errorRate, bitsPerItem, hashes, bits, in.readUnsigned()));
+            onBitArray.accept(bitArray);
+            subFilters.add(new SubFilter(capacity, errorRate, bitsPerItem, hashCount, bitCount, in.readUnsigned()));
         }
-        return BloomLayout.ofUntrusted(items, options, expansion, subFilters);
+        return BloomLayout.ofUntrusted(itemCount, optionFlags, expansion, subFilters);
     }
 
     /// Writes the chunks of BF.SCANDUMP as BF.LOADCHUNK, as Redis does.
     @Override
-    public void writeRebuildCommands(long root, CommandOutput out) {
-        var filter = new BloomFilter(root);
+    public void writeRebuildCommands(long rootAddress, CommandOutput out) {
+        var filter = new BloomFilter(rootAddress);
         out.beginCommand("BF.LOADCHUNK", 2);
         out.addArgument(1);
         out.addArgument(filter.layout().scanDumpHeader());
-        long offset = 0;
-        for (var chunk = filter.chunkFrom(0); !chunk.isEmpty(); chunk = filter.chunkFrom(offset)) {
-            offset += chunk.length();
+        long byteOffset = 0;
+        for (var chunk = filter.scanDumpChunkFrom(0); !chunk.isEmpty(); chunk = filter.scanDumpChunkFrom(byteOffset)) {
+            byteOffset += chunk.length();
             out.beginCommand("BF.LOADCHUNK", 2);
-            out.addArgument(1 + offset);
+            out.addArgument(1 + byteOffset);
             out.addArgument(chunk);
         }
     }

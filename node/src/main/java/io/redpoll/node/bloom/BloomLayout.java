@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
 /// @param subFilters oldest first
 public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> subFilters) {
     /// The limit for all bits of a filter, in bytes.
-    static final long BYTES_MAX = Slice.VALUE_BYTES_MAX;
+    static final long TOTAL_BIT_ARRAY_BYTES_MAX = Slice.VALUE_BYTES_MAX;
 
-    /// More than fit into [#BYTES_MAX], and few enough that sums and expansions cannot overflow.
+    /// More than fit into [#TOTAL_BIT_ARRAY_BYTES_MAX], and few enough that sums and expansions cannot overflow.
     static final long ITEMS_MAX = 1L << 40;
 
     /// A filter cannot grow so far, because its error rate is halved each time.
     static final int SUB_FILTERS_MAX = 1075;
 
     /// What Redis saves for a filter that does not scale.
-    private static final int NON_SCALING_EXPANSION = 2;
+    private static final int EXPANSION_OF_NON_SCALING_FILTER = 2;
 
     private static final double ERROR_TIGHTENING_RATIO = 0.5;
 
@@ -38,8 +38,8 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     //
     //   items (8) · sub-filters (4) · options (4) · expansion (4), then for each sub-filter:
     //   bytes (8) · bits (8) · items (8) · error rate (8) · bits per item (8) · hashes (4) · capacity (8) · 0 (1)
-    private static final int HEADER_BYTES = 20;
-    private static final int SUB_FILTER_HEADER_BYTES = 53;
+    private static final int SCANDUMP_HEADER_BYTES = 20;
+    private static final int SCANDUMP_SUB_FILTER_BYTES = 53;
 
     /// The layout of an empty filter; null if it would be too large.
     ///
@@ -48,19 +48,21 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     public static @Nullable BloomLayout of(long capacity, double errorRate, long expansion) {
         boolean isScaling = expansion > 0;
         var first = SubFilter.of(capacity, isScaling ? errorRate * ERROR_TIGHTENING_RATIO : errorRate);
-        var layout = new BloomLayout(isScaling, isScaling ? expansion : NON_SCALING_EXPANSION, List.of(first));
+        var layout =
+                new BloomLayout(isScaling, isScaling ? expansion : EXPANSION_OF_NON_SCALING_FILTER, List.of(first));
         return layout.isValid() ? layout : null;
     }
 
     /// Checks a layout that comes from outside.
-    static BloomLayout ofUntrusted(long items, long options, long expansion, List<SubFilter> subFilters)
+    static BloomLayout ofUntrusted(long itemCount, long optionFlags, long expansion, List<SubFilter> subFilters)
             throws ModuleDataException {
-        if ((options & ~OPTION_NO_SCALING) != (OPTION_UNROUNDED_SIZES | OPTION_64_BIT_HASHES)) {
+        if ((optionFlags & ~OPTION_NO_SCALING) != (OPTION_UNROUNDED_SIZES | OPTION_64_BIT_HASHES)) {
             throw new ModuleDataException("the filter has unsupported options");
         }
-        var layout = new BloomLayout((options & OPTION_NO_SCALING) == 0, expansion, subFilters);
-        if (!layout.isValid() || layout.itemCount() != items) {
-            throw new ModuleDataException("the filter is damaged, or larger than " + BYTES_MAX + " bytes");
+        var layout = new BloomLayout((optionFlags & OPTION_NO_SCALING) == 0, expansion, subFilters);
+        if (!layout.isValid() || layout.itemCount() != itemCount) {
+            throw new ModuleDataException(
+                    "the filter is damaged, or larger than " + TOTAL_BIT_ARRAY_BYTES_MAX + " bytes");
         }
         return layout;
     }
@@ -69,7 +71,7 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
         return !subFilters.isEmpty()
                 && subFilters.size() <= SUB_FILTERS_MAX
                 && subFilters.stream().allMatch(SubFilter::isValid)
-                && bitArrayBytes() <= BYTES_MAX
+                && bitArrayBytes() <= TOTAL_BIT_ARRAY_BYTES_MAX
                 && expansion >= (isScaling ? 1 : 0)
                 && expansion <= BloomConfig.EXPANSION_MAX;
     }
@@ -78,24 +80,24 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     @Nullable
     BloomLayout withNextSubFilter() {
         var last = subFilters.getLast();
-        var more = new ArrayList<>(subFilters);
-        more.add(SubFilter.of(last.capacity() * expansion, last.errorRate() * ERROR_TIGHTENING_RATIO));
-        var layout = new BloomLayout(isScaling, expansion, more);
+        var grownSubFilters = new ArrayList<>(subFilters);
+        grownSubFilters.add(SubFilter.of(last.capacity() * expansion, last.errorRate() * ERROR_TIGHTENING_RATIO));
+        var layout = new BloomLayout(isScaling, expansion, grownSubFilters);
         return isScaling && layout.isValid() ? layout : null;
     }
 
     /// The layout after the growth that this many new items cause, as far as the filter can grow.
     public BloomLayout withRoomFor(long newItems) {
         var layout = this;
-        long room = Math.max(
+        long freeCapacity = Math.max(
                 0, subFilters.getLast().capacity() - subFilters.getLast().itemCount());
-        while (room < newItems) {
+        while (freeCapacity < newItems) {
             var next = layout.withNextSubFilter();
             if (next == null) {
                 break;
             }
             layout = next;
-            room += next.subFilters.getLast().capacity();
+            freeCapacity += next.subFilters.getLast().capacity();
         }
         return layout;
     }
@@ -114,7 +116,7 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     }
 
     /// The most bits that a search for one item reads.
-    public long probesMax() {
+    public long bitProbesPerLookupMax() {
         return subFilters.stream().mapToLong(SubFilter::hashCount).sum();
     }
 
@@ -124,7 +126,7 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
 
     /// The first chunk of BF.SCANDUMP.
     public byte[] scanDumpHeader() {
-        var out = ByteBuffer.allocate(HEADER_BYTES + SUB_FILTER_HEADER_BYTES * subFilters.size())
+        var out = ByteBuffer.allocate(SCANDUMP_HEADER_BYTES + SCANDUMP_SUB_FILTER_BYTES * subFilters.size())
                 .order(ByteOrder.LITTLE_ENDIAN);
         out.putLong(itemCount()).putInt(subFilters.size()).putInt(optionFlags()).putInt((int) expansion);
         for (var filter : subFilters) {
@@ -137,33 +139,33 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
 
     /// Reads an untrusted [#scanDumpHeader()].
     public static BloomLayout parseScanDumpHeader(Slice header) throws ModuleDataException {
-        var damaged = new ModuleDataException("the header is damaged");
-        if (header.length() < HEADER_BYTES
-                || header.length() > HEADER_BYTES + SUB_FILTER_HEADER_BYTES * SUB_FILTERS_MAX) {
-            throw damaged;
+        var damagedHeaderError = new ModuleDataException("the header is damaged");
+        if (header.length() < SCANDUMP_HEADER_BYTES
+                || header.length() > SCANDUMP_HEADER_BYTES + SCANDUMP_SUB_FILTER_BYTES * SUB_FILTERS_MAX) {
+            throw damagedHeaderError;
         }
         var in = ByteBuffer.wrap(header.toBytes(header.length())).order(ByteOrder.LITTLE_ENDIAN);
-        long items = in.getLong();
-        long count = in.getInt();
-        int options = in.getInt();
+        long itemCount = in.getLong();
+        long subFilterCount = in.getInt();
+        int optionFlags = in.getInt();
         int expansion = in.getInt();
-        if (in.remaining() != count * SUB_FILTER_HEADER_BYTES) {
-            throw damaged;
+        if (in.remaining() != subFilterCount * SCANDUMP_SUB_FILTER_BYTES) {
+            throw damagedHeaderError;
         }
         var subFilters = new ArrayList<SubFilter>();
         while (in.hasRemaining()) {
-            long bytes = in.getLong();
-            long bits = in.getLong();
+            long bitArrayBytes = in.getLong();
+            long bitCount = in.getLong();
             long subFilterItems = in.getLong();
             double errorRate = in.getDouble();
             double bitsPerItem = in.getDouble();
-            int hashes = in.getInt();
-            var filter = new SubFilter(in.getLong(), errorRate, bitsPerItem, hashes, bits, subFilterItems);
-            if (in.get() != 0 || bytes != filter.bitArrayBytes()) {
-                throw damaged;
+            int hashCount = in.getInt();
+            var filter = new SubFilter(in.getLong(), errorRate, bitsPerItem, hashCount, bitCount, subFilterItems);
+            if (in.get() != 0 || bitArrayBytes != filter.bitArrayBytes()) {
+                throw damagedHeaderError;
             }
             subFilters.add(filter);
         }
-        return ofUntrusted(items, options, expansion, subFilters);
+        return ofUntrusted(itemCount, optionFlags, expansion, subFilters);
     }
 }

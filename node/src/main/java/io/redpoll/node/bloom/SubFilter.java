@@ -18,9 +18,9 @@ public record SubFilter(
     /// An empty sub-filter of the best size. It is not [valid][#isValid()] if it would be too large.
     static SubFilter of(long capacity, double errorRate) {
         double bitsPerItem = -StrictMath.log(errorRate) / LN_2_SQUARED;
-        long bits = Math.clamp((long) (capacity * bitsPerItem), 1, 1L << 62);
-        long words = Math.ceilDiv(bits, Long.SIZE);
-        return new SubFilter(capacity, errorRate, bitsPerItem, hashCountFor(bitsPerItem), words * Long.SIZE, 0);
+        long bitCount = Math.clamp((long) (capacity * bitsPerItem), 1, 1L << 62);
+        long longWordCount = Math.ceilDiv(bitCount, Long.SIZE);
+        return new SubFilter(capacity, errorRate, bitsPerItem, hashCountFor(bitsPerItem), longWordCount * Long.SIZE, 0);
     }
 
     private static long hashCountFor(double bitsPerItem) {
@@ -39,7 +39,7 @@ public record SubFilter(
                 && hashCount <= HASH_COUNT_MAX
                 && bitCount > 0
                 && bitCount % Byte.SIZE == 0
-                && bitArrayBytes() <= BloomLayout.BYTES_MAX
+                && bitArrayBytes() <= BloomLayout.TOTAL_BIT_ARRAY_BYTES_MAX
                 && capacity > 0
                 && capacity <= BloomLayout.ITEMS_MAX
                 && itemCount >= 0

@@ -131,7 +131,7 @@ public final class ChangeNotifier {
     ///
     /// @param removesKey whether these are its last fields
     public void beforeFieldExpiry(int database, Slice key, int count, boolean removesKey) {
-        counters.expiredSubkeys.add(count);
+        counters.expiredHashFields.add(count);
         for (var observer : allObservers) {
             observer.beforeFieldExpiry(database, key, removesKey);
         }

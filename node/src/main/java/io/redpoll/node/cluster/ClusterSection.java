@@ -25,10 +25,10 @@ public final class ClusterSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        to.line("cluster_enabled", state.isClusterEnabled());
+        to.addField("cluster_enabled", state.isClusterEnabled());
         if (state.isClusterEnabled()) {
-            to.line("cluster_bus_links", busLinkCount.getAsLong());
-            to.line("cluster_bus_messages_dropped", droppedMessages.getAsLong());
+            to.addField("cluster_bus_links", busLinkCount.getAsLong());
+            to.addField("cluster_bus_messages_dropped", droppedMessages.getAsLong());
         }
     }
 }

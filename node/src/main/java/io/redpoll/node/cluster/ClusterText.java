@@ -118,7 +118,7 @@ public final class ClusterText {
         long size = slots.shards().stream()
                 .filter(shard -> shard.getSlotsCount() > 0)
                 .count();
-        boolean isOk = state.clusterDownConfig().coverage() == ClusterDownConfig.Coverage.NO
+        boolean isOk = state.clusterDownConfig().fullCoverageRequirement() == ClusterDownConfig.Coverage.NO
                 ? slots.assignedSlotCount() > failing
                 : areAllSlotsCovered(slots);
         return "cluster_state:" + (isOk && !state.hasRestriction(ServingState.LEASE_EXPIRED) ? "ok" : "fail") + "\r\n"

@@ -49,8 +49,8 @@ public final class NodeAnnouncement {
                 .setNodeTimeoutMs(clustered ? ClusterConfig.announcedNodeTimeoutMs(config) : 0)
                 .setAvailabilityZone(ClusterConfig.availabilityZone(config));
         entry.setPeerPort(clustered && server.peerPort() == server.tlsPort() ? entry.getTlsPort() : entry.getPort());
-        if (clustered && cluster.preferredShard() != ClusterConfig.ANY_SHARD) {
-            entry.setShard(cluster.preferredShard());
+        if (clustered && cluster.preferredShardNumber() != ClusterConfig.ANY_SHARD) {
+            entry.setShard(cluster.preferredShardNumber());
         }
         return clustered ? withClientAddress(entry.build(), ExternalAccessConfig.of(config)) : entry.build();
     }
@@ -64,8 +64,8 @@ public final class NodeAnnouncement {
         if (!external.hasExternalPort() && !isAnnounced) {
             return entry.build();
         }
-        int port = external.hasExternalPort() ? external.port() : node.getPort();
-        int tlsPort = external.hasExternalPort() ? external.tlsPort() : node.getTlsPort();
+        int port = external.hasExternalPort() ? external.externalPort() : node.getPort();
+        int tlsPort = external.hasExternalPort() ? external.externalTlsPort() : node.getTlsPort();
         port = external.announcePort() != 0 ? external.announcePort() : port;
         tlsPort = external.announceTlsPort() != 0 ? external.announceTlsPort() : tlsPort;
         return entry.setClientAddress(ClientAddress.newBuilder()
@@ -82,7 +82,7 @@ public final class NodeAnnouncement {
             return bound;
         }
         IOException unknown = null;
-        for (var sentinel : cluster.sentinels()) {
+        for (var sentinel : cluster.sentinelAddresses()) {
             try {
                 return localAddressTowards(sentinel);
             } catch (IOException e) {

@@ -164,7 +164,7 @@ public final class ServingState {
     }
 
     private void updateCoverageRestriction() {
-        if (clusterDownConfig.coverage() == ClusterDownConfig.Coverage.YES
+        if (clusterDownConfig.fullCoverageRequirement() == ClusterDownConfig.Coverage.YES
                 && !ClusterText.areAllSlotsCovered(slotMap)) {
             addRestrictions(SLOTS_UNCOVERED);
         } else {

@@ -7,14 +7,18 @@ import java.util.List;
 
 /// Settings of users and their permissions.
 ///
-/// @param users a name and its rules for each line that defines a user
+/// @param userRuleLines a name and its rules for each line that defines a user
 /// @param aclFile where users are kept instead; empty for none
-/// @param allowsAllChannels `acl-pubsub-default`: whether new users may use every channel
-/// @param logLengthMax `acllog-max-len`
+/// @param allowsAllChannelsByDefault `acl-pubsub-default`: whether new users may use every channel
+/// @param aclLogEntriesMax `acllog-max-len`
 /// @param auditLogFile `audit-log`: the file for logins, refusals and administrative commands; empty for none; our own
 ///     directive
 public record AclConfig(
-        List<List<String>> users, String aclFile, boolean allowsAllChannels, int logLengthMax, String auditLogFile) {
+        List<List<String>> userRuleLines,
+        String aclFile,
+        boolean allowsAllChannelsByDefault,
+        int aclLogEntriesMax,
+        String auditLogFile) {
     static final Settings ALL = new Settings();
     static final Setting<List<List<String>>> USER =
             ALL.add("user", new Users(), List.of()).immutable().onlyInFile();
@@ -50,17 +54,17 @@ public record AclConfig(
         }
 
         @Override
-        public List<List<String>> applyLine(List<List<String>> before, List<String> words, boolean isFirst)
+        public List<List<String>> applyLine(List<List<String>> previousUsers, List<String> words, boolean isFirstLine)
                 throws ConfigException {
-            var user = parse(words).getFirst();
-            int found = Collections.binarySearch(before, user, Comparator.comparing(List::getFirst));
-            if (found >= 0) {
+            var userLine = parse(words).getFirst();
+            int searchResult = Collections.binarySearch(previousUsers, userLine, Comparator.comparing(List::getFirst));
+            if (searchResult >= 0) {
                 throw new ConfigException("Duplicate user '" + words.getFirst()
                         + "' found. A user can only be defined once in config files");
             }
-            var all = new ArrayList<>(before);
-            all.add(-found - 1, user);
-            return Collections.unmodifiableList(all);
+            var sortedUsers = new ArrayList<>(previousUsers);
+            sortedUsers.add(-searchResult - 1, userLine);
+            return Collections.unmodifiableList(sortedUsers);
         }
 
         @Override

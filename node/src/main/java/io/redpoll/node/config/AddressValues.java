@@ -65,13 +65,13 @@ public final class AddressValues {
         return new SettingType<>() {
             @Override
             public List<HostAndPort> parse(List<String> words) throws ConfigException {
-                var found = new ArrayList<HostAndPort>();
+                var addresses = new ArrayList<HostAndPort>();
                 for (var word : words) {
                     if (!word.isEmpty()) {
-                        found.add(AddressValues.parse(word));
+                        addresses.add(AddressValues.parse(word));
                     }
                 }
-                return List.copyOf(found);
+                return List.copyOf(addresses);
             }
 
             @Override

@@ -5,9 +5,9 @@ import io.redpoll.platform.bytes.Doubles;
 /// The parameters of a new Bloom filter. The directives apply if a command does not give them.
 ///
 /// @param errorRate `bf-error-rate`: the highest share of false positives; as in Redis, 0.25 if it is higher
-/// @param capacity `bf-initial-size`: how many items fit before the filter grows
+/// @param initialCapacity `bf-initial-size`: how many items fit before the filter grows
 /// @param expansionFactor `bf-expansion-factor`: by how much the capacity grows; 0 for a filter that does not grow
-public record BloomConfig(double errorRate, long capacity, long expansionFactor) {
+public record BloomConfig(double errorRate, long initialCapacity, long expansionFactor) {
     public static final long CAPACITY_MAX = 1 << 30;
     public static final long EXPANSION_MAX = 32768;
     public static final BloomConfig DEFAULTS = new BloomConfig(0.01, 100, 2);
@@ -19,7 +19,8 @@ public record BloomConfig(double errorRate, long capacity, long expansionFactor)
             "bf-error-rate",
             SettingType.of(BloomConfig::parseErrorRate, rate -> Doubles.formatWithDigits(rate, 15)),
             DEFAULTS.errorRate);
-    static final Setting<Long> INITIAL_SIZE = ALL.longNumber("bf-initial-size", DEFAULTS.capacity, 1, CAPACITY_MAX);
+    static final Setting<Long> INITIAL_SIZE =
+            ALL.longNumber("bf-initial-size", DEFAULTS.initialCapacity, 1, CAPACITY_MAX);
     static final Setting<Long> EXPANSION_FACTOR =
             ALL.longNumber("bf-expansion-factor", DEFAULTS.expansionFactor, 0, EXPANSION_MAX);
 

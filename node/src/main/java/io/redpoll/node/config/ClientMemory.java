@@ -3,14 +3,14 @@ package io.redpoll.node.config;
 /// How much memory all clients together may take: `maxmemory-clients`. A percentage has no effect if `maxmemory` has no
 /// limit.
 ///
-/// @param bytes 0 for no limit
-/// @param percent of `maxmemory`; 0 if the limit is in bytes
-public record ClientMemory(long bytes, int percent) {
+/// @param absoluteBytes 0 for no limit
+/// @param percentOfMaxmemory of `maxmemory`; 0 if the limit is in bytes
+public record ClientMemory(long absoluteBytes, int percentOfMaxmemory) {
     static final ClientMemory UNLIMITED = new ClientMemory(0, 0);
 
     /// The limit in bytes; 0 for no limit.
     public long bytesMax(long maxmemoryBytes) {
-        return percent == 0 ? bytes : maxmemoryBytes / 100 * percent;
+        return percentOfMaxmemory == 0 ? absoluteBytes : maxmemoryBytes / 100 * percentOfMaxmemory;
     }
 
     static SettingType<ClientMemory> settingType() {
@@ -38,6 +38,6 @@ public record ClientMemory(long bytes, int percent) {
     /// As CONFIG GET shows it.
     @Override
     public String toString() {
-        return percent == 0 ? Long.toString(bytes) : percent + "%";
+        return percentOfMaxmemory == 0 ? Long.toString(absoluteBytes) : percentOfMaxmemory + "%";
     }
 }

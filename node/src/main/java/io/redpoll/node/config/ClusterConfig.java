@@ -9,7 +9,7 @@ import java.util.List;
 /// Settings of a node in a cluster.
 ///
 /// @param isEnabled `cluster-enabled`
-/// @param sentinels `cluster-sentinels`: the RESP addresses of the sentinels that own the cluster map; our own
+/// @param sentinelAddresses `cluster-sentinels`: the RESP addresses of the sentinels that own the cluster map; our own
 ///     directive
 /// @param nodeTimeoutMs `cluster-node-timeout`
 /// @param announceHost `cluster-announce-ip`: empty for the address that others see
@@ -17,20 +17,20 @@ import java.util.List;
 /// @param announcePort `cluster-announce-port`: 0 for the port that the node listens on
 /// @param announceTlsPort `cluster-announce-tls-port`: 0 for the TLS port that the node listens on
 /// @param announceBusPort `cluster-announce-bus-port`, or else `cluster-port`: only shown in CLUSTER NODES
-/// @param preferredShard `cluster-shard`: the shard that a new node should join, from 0; [#ANY_SHARD] if it does not
-///     matter
-/// @param preferredEndpoint `cluster-preferred-endpoint-type`: how redirects identify a node
+/// @param preferredShardNumber `cluster-shard`: the shard that a new node should join, from 0; [#ANY_SHARD] if it does
+///     not matter
+/// @param preferredEndpointType `cluster-preferred-endpoint-type`: how redirects identify a node
 public record ClusterConfig(
         boolean isEnabled,
-        List<HostAndPort> sentinels,
+        List<HostAndPort> sentinelAddresses,
         int nodeTimeoutMs,
         String announceHost,
         String announceHostname,
         int announcePort,
         int announceTlsPort,
         int announceBusPort,
-        int preferredShard,
-        Endpoint preferredEndpoint) {
+        int preferredShardNumber,
+        Endpoint preferredEndpointType) {
     /// How a redirect identifies a node.
     public enum Endpoint {
         IP,
@@ -78,15 +78,17 @@ public record ClusterConfig(
     static final Setting<Long> CLUSTER_SLOT_MIGRATION_WRITE_PAUSE_TIMEOUT =
             ALL.longNumber("cluster-slot-migration-write-pause-timeout", 10_000, 0, Long.MAX_VALUE);
     static final Setting<ClusterDownConfig.Coverage> CLUSTER_REQUIRE_FULL_COVERAGE = ALL.choice(
-            "cluster-require-full-coverage", ClusterDownConfig.Coverage.class, ClusterDownConfig.DEFAULT.coverage());
+            "cluster-require-full-coverage",
+            ClusterDownConfig.Coverage.class,
+            ClusterDownConfig.DEFAULT.fullCoverageRequirement());
     static final Setting<Boolean> CLUSTER_ALLOW_READS_WHEN_DOWN =
-            ALL.yesNo("cluster-allow-reads-when-down", ClusterDownConfig.DEFAULT.allowsReads());
+            ALL.yesNo("cluster-allow-reads-when-down", ClusterDownConfig.DEFAULT.allowsReadsWhenDown());
     static final Setting<Boolean> CLUSTER_ALLOW_PUBSUBSHARD_WHEN_DOWN =
-            ALL.yesNo("cluster-allow-pubsubshard-when-down", ClusterDownConfig.DEFAULT.allowsShardChannels());
+            ALL.yesNo("cluster-allow-pubsubshard-when-down", ClusterDownConfig.DEFAULT.allowsShardChannelsWhenDown());
     static final Setting<String> AVAILABILITY_ZONE = ALL.text("availability-zone", "");
 
     public ClusterConfig {
-        sentinels = List.copyOf(sentinels);
+        sentinelAddresses = List.copyOf(sentinelAddresses);
     }
 
     /// Checks a host name. Other characters would break the lines of CLUSTER NODES. Unlike Redis, it accepts the
@@ -108,41 +110,42 @@ public record ClusterConfig(
     }
 
     /// `cluster-config-file`.
-    public static String configFile(Config config) {
+    public static String clusterConfigFileName(Config config) {
         return config.get(CLUSTER_CONFIG_FILE);
     }
 
     /// The subdirectory of `dir` that is used in place of `cluster-config-file`; empty if that directive has its
     /// default.
     public static String stateSubdirectory(Config config) {
-        var name = String.valueOf(Path.of(configFile(config)).getFileName());
+        var name = String.valueOf(Path.of(clusterConfigFileName(config)).getFileName());
         return name.equals(CLUSTER_CONFIG_FILE.defaultValue()) ? "" : name + ".d";
     }
 
     /// `cluster-secret` and `second-cluster-secret`, if they are set. They are not components of this record, because
     /// the record may be logged.
-    public static List<String> secrets(Config config) {
+    public static List<String> clusterSecrets(Config config) {
         return SecurityConfig.nonEmptyPasswords(config.get(CLUSTER_SECRET), config.get(SECOND_CLUSTER_SECRET));
     }
 
     /// How this node logs in at other processes. Outside a cluster, it sends what a replica of Redis sends, because its
     /// master may be Redis.
     public static PeerLogin peerLogin(Config config) {
-        var secret =
-                PeerLogin.ofClusterSecret(secrets(config).stream().findFirst().orElse(""));
-        var replica = new PeerLogin(
+        var secretLogin = PeerLogin.ofClusterSecret(
+                clusterSecrets(config).stream().findFirst().orElse(""));
+        var masterauthLogin = new PeerLogin(
                 config.get(ReplicationConfig.MASTERUSER),
                 config.get(ReplicationConfig.MASTERAUTH),
                 "masteruser and masterauth");
         if (!config.get(CLUSTER_ENABLED)) {
-            return replica.withFallback(secret);
+            return masterauthLogin.withFallback(secretLogin);
         }
-        var own = new PeerLogin("", config.get(SecurityConfig.REQUIREPASS), "requirepass, or set masterauth");
-        return secret.password().isEmpty() ? replica.withFallback(own) : secret;
+        var requirepassLogin =
+                new PeerLogin("", config.get(SecurityConfig.REQUIREPASS), "requirepass, or set masterauth");
+        return secretLogin.password().isEmpty() ? masterauthLogin.withFallback(requirepassLogin) : secretLogin;
     }
 
     /// `cluster-slot-migration-write-pause-timeout`: how long commands may wait at the end of a slot migration.
-    public static long migrationPauseMsMax(Config config) {
+    public static long slotMigrationPauseMsMax(Config config) {
         return config.get(CLUSTER_SLOT_MIGRATION_WRITE_PAUSE_TIMEOUT);
     }
 

@@ -2,10 +2,11 @@ package io.redpoll.node.config;
 
 /// When a node considers its cluster down, and what it still serves then.
 ///
-/// @param coverage `cluster-require-full-coverage`
-/// @param allowsReads `cluster-allow-reads-when-down`
-/// @param allowsShardChannels `cluster-allow-pubsubshard-when-down`
-public record ClusterDownConfig(Coverage coverage, boolean allowsReads, boolean allowsShardChannels) {
+/// @param fullCoverageRequirement `cluster-require-full-coverage`
+/// @param allowsReadsWhenDown `cluster-allow-reads-when-down`
+/// @param allowsShardChannelsWhenDown `cluster-allow-pubsubshard-when-down`
+public record ClusterDownConfig(
+        Coverage fullCoverageRequirement, boolean allowsReadsWhenDown, boolean allowsShardChannelsWhenDown) {
     /// What follows if a slot has no owner, or if its master is down.
     public enum Coverage {
         /// `cluster_state` is `fail`, and the other slots are served. Redis does not have this value.

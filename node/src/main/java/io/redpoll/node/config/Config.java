@@ -42,20 +42,20 @@ public final class Config {
             "tls-client-key-file-pass");
 
     /// Secrets that Redis has, too. Tools that store the reply to `CONFIG GET *` know these names and leave them out.
-    private static final Set<String> REDIS_SECRET_DIRECTIVES =
+    private static final Set<String> SECRET_DIRECTIVES_KNOWN_TO_REDIS =
             Set.of("requirepass", "masterauth", "masteruser", "tls-key-file-pass", "tls-client-key-file-pass");
 
     /// The most characters in all values that CONFIG SET can change. Writing and reading the file takes many times
     /// as much heap.
-    private static final int MUTABLE_VALUES_LENGTH_MAX = 128 << 10;
+    private static final int TOTAL_MUTABLE_VALUE_CHARS_MAX = 128 << 10;
 
     private final Map<String, Setting<?>> settingsByName = new HashMap<>();
     private final List<Setting<?>> settings = new ArrayList<>();
-    private final @Nullable Path file;
+    private final @Nullable Path configFile;
     private final List<String> ignoredDirectives = new ArrayList<>();
     private final Set<Setting<?>> settingsFromOutsideFile = new HashSet<>();
     private final List<Listener<?>> listeners = new ArrayList<>();
-    private volatile Map<Setting<?>, Object> values;
+    private volatile Map<Setting<?>, Object> valueBySetting;
     private ConfigRewrite.@Nullable NextStart restartConfigReader;
     private final List<Runnable> beforeRewriteTasks = new ArrayList<>();
     private final List<RewriteTask> rewriteChecks = new ArrayList<>();
@@ -67,8 +67,8 @@ public final class Config {
         void apply(R settings) throws ConfigException;
 
         /// Reverts the last [#apply], because a later part of its CONFIG SET has failed.
-        default void undo(R former) throws ConfigException {
-            apply(former);
+        default void undo(R formerSettings) throws ConfigException {
+            apply(formerSettings);
         }
     }
 
@@ -76,29 +76,29 @@ public final class Config {
     /// includes, the environment and the command line.
     @FunctionalInterface
     public interface RewriteTask {
-        void run(Config next) throws ConfigException, IOException;
+        void run(Config configAfterRestart) throws ConfigException, IOException;
     }
 
     /// A directive with the value that it should get.
     public record Assignment(String name, String value) {}
 
-    private Config(@Nullable Path file, List<Settings> settingGroups) {
-        var initial = new HashMap<Setting<?>, Object>();
-        var all = new ArrayList<>(settingGroups);
-        all.add(OWN_SETTINGS);
-        for (var area : all) {
-            for (var setting : area.declaredSettings()) {
+    private Config(@Nullable Path configFile, List<Settings> settingGroups) {
+        var defaultValues = new HashMap<Setting<?>, Object>();
+        var allGroups = new ArrayList<>(settingGroups);
+        allGroups.add(OWN_SETTINGS);
+        for (var settingGroup : allGroups) {
+            for (var setting : settingGroup.declaredSettings()) {
                 settings.add(setting);
-                initial.put(setting, Objects.requireNonNull(setting.defaultValue()));
-                for (var name : setting.namesWithAliases().keySet()) {
+                defaultValues.put(setting, Objects.requireNonNull(setting.defaultValue()));
+                for (var name : setting.sliceByNameOrAlias().keySet()) {
                     if (settingsByName.put(name, setting) != null) {
                         throw new IllegalArgumentException("the directive " + name + " is declared twice");
                     }
                 }
             }
         }
-        this.file = file;
-        this.values = Map.copyOf(initial);
+        this.configFile = configFile;
+        this.valueBySetting = Map.copyOf(defaultValues);
     }
 
     /// All defaults.
@@ -110,44 +110,47 @@ public final class Config {
     ///
     /// @throws ConfigFileException at the first line that is wrong
     public static Config of(ConfigLines lines, Settings... settingGroups) throws ConfigFileException {
-        var config = new Config(lines.file(), List.of(settingGroups));
-        var found = new HashMap<>(config.values);
-        Set<Setting<?>> seen = new LinkedHashSet<>();
+        var config = new Config(lines.mainFile(), List.of(settingGroups));
+        var parsedValues = new HashMap<>(config.valueBySetting);
+        Set<Setting<?>> settingsSeenInLines = new LinkedHashSet<>();
         for (var line : lines.lines()) {
-            var setting = config.settingsByName.get(line.name());
+            var setting = config.settingsByName.get(line.directiveName());
             if (setting == null) {
-                if (Arrays.stream(settingGroups).noneMatch(area -> area.isIgnoredInFiles(line.name()))) {
+                if (Arrays.stream(settingGroups).noneMatch(area -> area.isIgnoredInFiles(line.directiveName()))) {
                     throw line.invalidLineError("Bad directive or wrong number of arguments");
                 }
-                config.ignoredDirectives.add(line.name());
+                config.ignoredDirectives.add(line.directiveName());
                 continue;
             }
             if (!lines.isInMainFile(line)) {
                 config.settingsFromOutsideFile.add(setting);
             }
             try {
-                config.applyLine(setting, line.arguments(), seen.add(setting), found);
+                config.applyLine(setting, line.arguments(), settingsSeenInLines.add(setting), parsedValues);
             } catch (ConfigException e) {
                 throw line.invalidLineError(e.reason());
             }
         }
-        config.values = Map.copyOf(found);
+        config.valueBySetting = Map.copyOf(parsedValues);
         // Stock configuration files set many directives to their defaults. These need no warning.
-        seen.stream()
+        settingsSeenInLines.stream()
                 .filter(setting -> setting.hasNoEffect() && !config.isAtDefault(setting))
                 .map(Setting::name)
                 .forEach(config.ignoredDirectives::add);
         return config;
     }
 
-    private <T> void applyLine(Setting<T> setting, List<String> words, boolean isFirst, Map<Setting<?>, Object> into)
+    private <T> void applyLine(
+            Setting<T> setting, List<String> words, boolean isFirstLine, Map<Setting<?>, Object> parsedValues)
             throws ConfigException {
-        into.put(setting, Objects.requireNonNull(setting.valueAfterLine(valueIn(setting, into), words, isFirst)));
+        parsedValues.put(
+                setting,
+                Objects.requireNonNull(setting.valueAfterLine(valueIn(setting, parsedValues), words, isFirstLine)));
     }
 
     @SuppressWarnings("unchecked") // the value was created by this setting's own type
-    private static <T> T valueIn(Setting<T> setting, Map<Setting<?>, Object> from) {
-        var value = from.get(setting);
+    private static <T> T valueIn(Setting<T> setting, Map<Setting<?>, Object> settingValues) {
+        var value = settingValues.get(setting);
         if (value == null) {
             throw new IllegalArgumentException(setting + " is not a directive of this process");
         }
@@ -160,7 +163,7 @@ public final class Config {
 
     /// The current value.
     public <T> T get(Setting<T> setting) {
-        return valueIn(setting, values);
+        return valueIn(setting, valueBySetting);
     }
 
     /// The directives in the file or on the command line that have no effect here and are not set to their default. For
@@ -183,8 +186,8 @@ public final class Config {
     }
 
     /// The file that [#rewrite()] would write, or null.
-    public @Nullable Path file() {
-        return file;
+    public @Nullable Path configFile() {
+        return configFile;
     }
 
     /// Creates the record of a package's settings, and calls a listener each time that it changes.
@@ -208,9 +211,9 @@ public final class Config {
 
     /// Stores a value that another command has already applied, such as REPLICAOF. No listener is called.
     public synchronized <T> void setWithoutNotifying(Setting<T> setting, T value) {
-        var next = new HashMap<>(values);
-        next.put(setting, Objects.requireNonNull(value));
-        values = Map.copyOf(next);
+        var newValues = new HashMap<>(valueBySetting);
+        newValues.put(setting, Objects.requireNonNull(value));
+        valueBySetting = Map.copyOf(newValues);
         listeners.forEach(listener -> listener.refreshWithoutApplying(this));
     }
 
@@ -218,85 +221,87 @@ public final class Config {
     ///
     /// @param pattern an exact name or a glob, ignoring case. An exact name is returned as it is spelled in the
     ///     pattern. A glob does not match secret directives that Redis does not have
-    /// @param into should ignore case, so that a name keeps its first spelling, as in Redis
-    public void collectMatching(Slice pattern, SortedMap<String, String> into) {
-        var now = values;
-        var exact = pattern.toString();
-        var setting = settingsByName.get(Setting.normalizeName(exact));
+    /// @param valueByName should ignore case, so that a name keeps its first spelling, as in Redis
+    public void collectMatching(Slice pattern, SortedMap<String, String> valueByName) {
+        var currentValues = valueBySetting;
+        var exactName = pattern.toString();
+        var setting = settingsByName.get(Setting.normalizeName(exactName));
         if (setting != null && !setting.isOnlyInFile()) {
-            into.computeIfAbsent(exact, _ -> formatValue(setting, now));
+            valueByName.computeIfAbsent(exactName, _ -> formatValue(setting, currentValues));
             return;
         }
         for (var candidate : settings) {
             if (candidate.isHidden()) {
                 continue;
             }
-            candidate.namesWithAliases().forEach((name, bytes) -> {
-                boolean isUnknownSecret = SECRET_DIRECTIVES.contains(name) && !REDIS_SECRET_DIRECTIVES.contains(name);
-                if (!isUnknownSecret && Glob.matches(pattern, bytes, true)) {
-                    into.computeIfAbsent(name, _ -> formatValue(candidate, now));
+            candidate.sliceByNameOrAlias().forEach((name, bytes) -> {
+                boolean isSecretUnknownToRedis =
+                        SECRET_DIRECTIVES.contains(name) && !SECRET_DIRECTIVES_KNOWN_TO_REDIS.contains(name);
+                if (!isSecretUnknownToRedis && Glob.matches(pattern, bytes, true)) {
+                    valueByName.computeIfAbsent(name, _ -> formatValue(candidate, currentValues));
                 }
             });
         }
     }
 
-    private static <T> String formatValue(Setting<T> setting, Map<Setting<?>, Object> from) {
-        return setting.format(valueIn(setting, from));
+    private static <T> String formatValue(Setting<T> setting, Map<Setting<?>, Object> settingValues) {
+        return setting.format(valueIn(setting, settingValues));
     }
 
     /// The value of one directive, as CONFIG GET shows it; empty for an unknown name.
     public String valueAsText(String name) {
         var setting = settingsByName.get(name);
-        return setting == null ? "" : formatValue(setting, values);
+        return setting == null ? "" : formatValue(setting, valueBySetting);
     }
 
     /// Changes all of the directives, or none.
     ///
     /// @throws ConfigException with the whole text of CONFIG SET's error, except for the error code
-    public synchronized void set(Collection<Assignment> assignments) throws ConfigException {
-        Map<Setting<?>, Assignment> wanted = new LinkedHashMap<>();
+    public synchronized void applyConfigSet(Collection<Assignment> assignments) throws ConfigException {
+        Map<Setting<?>, Assignment> assignmentBySetting = new LinkedHashMap<>();
         for (var assignment : assignments) {
-            validateAndAdd(assignment, wanted);
+            validateAndAdd(assignment, assignmentBySetting);
         }
-        var before = values;
-        var after = new HashMap<>(before);
-        for (var entry : wanted.entrySet()) {
+        var oldValues = valueBySetting;
+        var newValues = new HashMap<>(oldValues);
+        for (var entry : assignmentBySetting.entrySet()) {
             var assignment = entry.getValue();
             try {
-                putNewValue(entry.getKey(), assignment.value, after);
+                putNewValue(entry.getKey(), assignment.value, newValues);
             } catch (ConfigException e) {
                 throw setFailedError(assignment.name, e.reason());
             }
         }
-        if (mutableValuesLength(after) > Math.max(MUTABLE_VALUES_LENGTH_MAX, mutableValuesLength(before))) {
+        if (mutableValuesLength(newValues) > Math.max(TOTAL_MUTABLE_VALUE_CHARS_MAX, mutableValuesLength(oldValues))) {
             throw setFailedError(
                     assignments.iterator().next().name, "the values of all directives together are too long");
         }
-        values = Map.copyOf(after);
-        int notified = 0;
+        valueBySetting = Map.copyOf(newValues);
+        int notifiedCount = 0;
         try {
-            for (; notified < listeners.size(); notified++) {
-                listeners.get(notified).update(this);
+            for (; notifiedCount < listeners.size(); notifiedCount++) {
+                listeners.get(notifiedCount).update(this);
             }
         } catch (ConfigException e) {
-            values = before;
-            rollBackListeners(notified);
+            valueBySetting = oldValues;
+            rollBackListeners(notifiedCount);
             throw setFailedError(directiveThatCaused(e, assignments), e.reason());
         } catch (RuntimeException | StackOverflowError bug) {
-            values = before;
-            rollBackListeners(notified);
+            valueBySetting = oldValues;
+            rollBackListeners(notifiedCount);
             throw bug;
         }
     }
 
-    private long mutableValuesLength(Map<Setting<?>, Object> from) {
+    private long mutableValuesLength(Map<Setting<?>, Object> settingValues) {
         return settings.stream()
                 .filter(setting -> !setting.isImmutable())
-                .mapToLong(setting -> formatValue(setting, from).length())
+                .mapToLong(setting -> formatValue(setting, settingValues).length())
                 .sum();
     }
 
-    private void validateAndAdd(Assignment assignment, Map<Setting<?>, Assignment> into) throws ConfigException {
+    private void validateAndAdd(Assignment assignment, Map<Setting<?>, Assignment> assignmentBySetting)
+            throws ConfigException {
         var setting = settingsByName.get(Setting.normalizeName(assignment.name));
         if (setting == null) {
             throw new ConfigException(
@@ -306,7 +311,7 @@ public final class Config {
         if (refusal != null) {
             throw setFailedError(assignment.name, refusal);
         }
-        if (into.put(setting, assignment) != null) {
+        if (assignmentBySetting.put(setting, assignment) != null) {
             throw setFailedError(assignment.name, "duplicate parameter");
         }
     }
@@ -315,7 +320,7 @@ public final class Config {
         if (!setting.isSettableTo(get(setting), value)) {
             return "can't set immutable config";
         }
-        return get(ENABLE_PROTECTED_CONFIGS) ? null : setting.protectionError(get(setting), value);
+        return get(ENABLE_PROTECTED_CONFIGS) ? null : setting.errorIfProtectedChange(get(setting), value);
     }
 
     private static <T> void putNewValue(Setting<T> setting, String value, Map<Setting<?>, Object> values)
@@ -369,22 +374,22 @@ public final class Config {
     ///
     /// @throws ConfigException if the process has no file, or would not start with the new one
     public synchronized void rewrite() throws ConfigException, IOException {
-        if (file == null || restartConfigReader == null) {
+        if (configFile == null || restartConfigReader == null) {
             throw new ConfigException("The server is running without a config file");
         }
         beforeRewriteTasks.forEach(Runnable::run);
-        var rewrite = ConfigRewrite.prepare(file, this, restartConfigReader);
+        var rewrite = ConfigRewrite.prepare(configFile, this, restartConfigReader);
         for (var check : rewriteChecks) {
             check.run(rewrite.configAfterRestart());
         }
-        ConfigRewrite.replaceFile(file, rewrite.lines());
+        ConfigRewrite.replaceFile(configFile, rewrite.lines());
         for (var task : afterRewriteTasks) {
             task.run(rewrite.configAfterRestart());
         }
     }
 
     @Nullable
-    Setting<?> find(String name) {
+    Setting<?> findSetting(String name) {
         return settingsByName.get(Setting.normalizeName(name));
     }
 
@@ -393,12 +398,12 @@ public final class Config {
     }
 
     private static final class Listener<R> {
-        private final Function<Config, R> readSettings;
+        private final Function<Config, R> settingsReader;
         private final Applier<R> applier;
         private R lastSettings;
 
-        Listener(Function<Config, R> readSettings, Applier<R> applier, R lastSettings) {
-            this.readSettings = readSettings;
+        Listener(Function<Config, R> settingsReader, Applier<R> applier, R lastSettings) {
+            this.settingsReader = settingsReader;
             this.applier = applier;
             this.lastSettings = lastSettings;
         }
@@ -412,15 +417,15 @@ public final class Config {
         }
 
         private void applyIfChanged(Config config, Applier<R> action) throws ConfigException {
-            var next = readSettings.apply(config);
-            if (!next.equals(lastSettings)) {
-                action.apply(next);
-                lastSettings = next;
+            var newSettings = settingsReader.apply(config);
+            if (!newSettings.equals(lastSettings)) {
+                action.apply(newSettings);
+                lastSettings = newSettings;
             }
         }
 
         void refreshWithoutApplying(Config config) {
-            lastSettings = readSettings.apply(config);
+            lastSettings = settingsReader.apply(config);
         }
     }
 }

@@ -33,7 +33,7 @@ final class ConfigEnvironment {
     private static final List<String> BITNAMI_PREFIXES = List.of("REDIS_", "VALKEY_");
 
     private static final String ALLOW_EMPTY_PASSWORD = "ALLOW_EMPTY_PASSWORD";
-    private static final String SENTINEL_PREFIX = "sentinel-";
+    private static final String SENTINEL_DIRECTIVE_PREFIX = "sentinel-";
 
     /// Directives whose own name ends in `-file`, so that their variables look as if they named a file with the value.
     static final Set<String> DIRECTIVES_ENDING_IN_FILE = Set.of(
@@ -47,9 +47,9 @@ final class ConfigEnvironment {
 
     /// What to use instead of a variable of Bitnami's images.
     ///
-    /// @param directives the directives that replace the variable. If the configuration has one of them, the
-    ///     variable is accepted
-    private record Replacement(String advice, Set<String> directives) {}
+    /// @param replacingDirectives the directives that replace the variable. If the configuration has one of them,
+    ///     the variable is accepted
+    private record Replacement(String advice, Set<String> replacingDirectives) {}
 
     /// For the variables of Bitnami's sentinel images. If they were ignored, the container would run a data node
     /// instead of a sentinel.
@@ -80,7 +80,7 @@ final class ConfigEnvironment {
     /// replaces it, because ignoring it would start a server that is not what the user asked for.
     ///
     /// Kubernetes sets variables such as `REDIS_REPLICA_PORT` for its Services, so these cannot be refused.
-    private static final Map<String, Replacement> BITNAMI_REPLACEMENTS = Map.ofEntries(
+    private static final Map<String, Replacement> REPLACEMENT_BY_BITNAMI_VARIABLE = Map.ofEntries(
             Map.entry(
                     "REPLICATION_MODE",
                     new Replacement(
@@ -134,44 +134,46 @@ final class ConfigEnvironment {
     private ConfigEnvironment() {}
 
     /// Reads the default that the container image changes. Unlike other variables, it does not override the file.
-    static void readDefaults(Map<String, String> environment, List<ConfigLines.Line> into) throws ConfigFileException {
+    static void appendDefaultLines(Map<String, String> environment, List<ConfigLines.Line> configLines)
+            throws ConfigFileException {
         var value = environment.get(PROTECTED_MODE_VARIABLE);
         if (value != null) {
-            addLines(PROTECTED_MODE_VARIABLE, ServerConfig.PROTECTED_MODE.name(), value, into);
+            addLines(PROTECTED_MODE_VARIABLE, ServerConfig.PROTECTED_MODE.name(), value, configLines);
         }
     }
 
     /// Removes the `save` lines if a variable has that directive. They would add up otherwise.
-    static void removeOverriddenSaveLines(Map<String, String> environment, List<ConfigLines.Line> earlier) {
+    static void removeOverriddenSaveLines(Map<String, String> environment, List<ConfigLines.Line> earlierLines) {
         if (environment.containsKey(SAVE_VARIABLE) || environment.containsKey(SAVE_VARIABLE + FILE_SUFFIX)) {
-            earlier.removeIf(line -> line.name().equals("save"));
+            earlierLines.removeIf(line -> line.directiveName().equals("save"));
         }
     }
 
-    static void read(Map<String, String> environment, List<ConfigLines.Line> into) throws ConfigFileException {
-        removeOverriddenSaveLines(environment, into);
+    static void appendLinesFromEnvironment(Map<String, String> environment, List<ConfigLines.Line> configLines)
+            throws ConfigFileException {
+        removeOverriddenSaveLines(environment, configLines);
         for (var prefix : BITNAMI_PREFIXES) {
             var variable = prefix + "PASSWORD";
-            var password = readValue(variable, environment);
+            var password = readValueOrFileContent(variable, environment);
             // Compose files set the variable to an empty string if the user has not chosen a password. The password
             // from the configuration file then still applies.
             if (password != null && !password.isBlank()) {
-                addLines(variable, "requirepass", password, into);
+                addLines(variable, "requirepass", password, configLines);
             }
         }
-        var names = new TreeSet<String>();
+        var variableNames = new TreeSet<String>();
         for (var variable : environment.keySet()) {
             if (variable.startsWith(VARIABLE_PREFIX)) {
-                names.add(
+                variableNames.add(
                         isFileVariable(variable)
                                 ? variable.substring(0, variable.length() - FILE_SUFFIX.length())
                                 : variable);
             }
         }
-        for (var variable : names) {
-            var value = readValue(variable, environment);
+        for (var variable : variableNames) {
+            var value = readValueOrFileContent(variable, environment);
             if (value != null) {
-                addLines(variable, directiveOf(variable), value, into);
+                addLines(variable, directiveOf(variable), value, configLines);
             }
         }
     }
@@ -179,10 +181,10 @@ final class ConfigEnvironment {
     /// Refuses variables that would be ignored.
     static void refuseBitnamiVariables(Map<String, String> environment, List<ConfigLines.Line> lines)
             throws ConfigFileException {
-        var directives = lines.stream().map(ConfigLines.Line::name).collect(Collectors.toSet());
-        for (var entry : new TreeMap<>(BITNAMI_REPLACEMENTS).entrySet()) {
+        var directives = lines.stream().map(ConfigLines.Line::directiveName).collect(Collectors.toSet());
+        for (var entry : new TreeMap<>(REPLACEMENT_BY_BITNAMI_VARIABLE).entrySet()) {
             var replacement = entry.getValue();
-            if (!Collections.disjoint(replacement.directives(), directives)) {
+            if (!Collections.disjoint(replacement.replacingDirectives(), directives)) {
                 continue;
             }
             for (var prefix : BITNAMI_PREFIXES) {
@@ -204,10 +206,11 @@ final class ConfigEnvironment {
         if (!"no".equalsIgnoreCase(environment.get(ALLOW_EMPTY_PASSWORD))) {
             return;
         }
-        var last = lines.reversed().stream()
-                .filter(line -> line.name().equals("requirepass"))
+        var lastRequirepassLine = lines.reversed().stream()
+                .filter(line -> line.directiveName().equals("requirepass"))
                 .findFirst();
-        if (last.isEmpty() || last.get().arguments().equals(List.of(""))) {
+        if (lastRequirepassLine.isEmpty()
+                || lastRequirepassLine.get().arguments().equals(List.of(""))) {
             throw ConfigFileException.invalidLine(
                     describeLocation(ALLOW_EMPTY_PASSWORD),
                     "no",
@@ -225,7 +228,7 @@ final class ConfigEnvironment {
 
     /// The value of the variable, or the content of the file that the variable with `_FILE` names; null if neither is
     /// set.
-    private static @Nullable String readValue(String variable, Map<String, String> environment)
+    private static @Nullable String readValueOrFileContent(String variable, Map<String, String> environment)
             throws ConfigFileException {
         var value = environment.get(variable);
         var file = environment.get(variable + FILE_SUFFIX);
@@ -250,12 +253,12 @@ final class ConfigEnvironment {
         }
     }
 
-    private static void addLines(String variable, String directive, String value, List<ConfigLines.Line> into)
+    private static void addLines(String variable, String directive, String value, List<ConfigLines.Line> configLines)
             throws ConfigFileException {
         for (var text : value.isEmpty() ? List.of("") : value.lines().toList()) {
             var line = new ConfigLines.Line(
                     describeLocation(variable), directive, splitIntoWords(variable, directive, text));
-            ConfigLines.addOrInclude(line, into, List.of());
+            ConfigLines.addLineOrExpandInclude(line, configLines, List.of());
         }
     }
 
@@ -264,18 +267,18 @@ final class ConfigEnvironment {
     /// `sentinel …` directives are split here.
     private static List<String> splitIntoWords(String variable, String directive, String value)
             throws ConfigFileException {
-        if (!directive.startsWith(SENTINEL_PREFIX)) {
+        if (!directive.startsWith(SENTINEL_DIRECTIVE_PREFIX)) {
             return List.of(directive, value);
         }
         // After the name of the master, everything is the password.
-        var values = directive.equals(SENTINEL_PREFIX + "auth-pass")
+        var values = directive.equals(SENTINEL_DIRECTIVE_PREFIX + "auth-pass")
                 ? List.of(value.split(" ", 2))
                 : ConfigWords.split(value);
         if (values == null) {
             throw ConfigFileException.invalidLine(
                     describeLocation(variable), directive, "Unbalanced quotes in configuration line");
         }
-        var words = new ArrayList<>(List.of("sentinel", directive.substring(SENTINEL_PREFIX.length())));
+        var words = new ArrayList<>(List.of("sentinel", directive.substring(SENTINEL_DIRECTIVE_PREFIX.length())));
         words.addAll(values);
         return List.copyOf(words);
     }

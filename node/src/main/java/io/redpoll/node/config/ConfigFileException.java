@@ -13,8 +13,8 @@ public final class ConfigFileException extends Exception {
         this.fullReport = fullReport;
     }
 
-    static ConfigFileException unreadable(String file, String why) {
-        var text = "Fatal error, can't open config file '" + file + "': " + why;
+    static ConfigFileException unreadable(String file, String reason) {
+        var text = "Fatal error, can't open config file '" + file + "': " + reason;
         return new ConfigFileException(text, text, text);
     }
 
@@ -22,15 +22,16 @@ public final class ConfigFileException extends Exception {
     ///
     /// @param location where it was read
     public static ConfigFileException invalidLine(String location, String line, String reason) {
-        var reading = "Reading " + location;
+        var locationText = "Reading " + location;
         var report = """
 
                 *** FATAL CONFIG FILE ERROR (Redpoll) ***
                 %s
                 >>> '%s'
                 %s
-                """.formatted(reading, line, reason);
-        return new ConfigFileException(reading + ": " + line + ": " + reason, reason + " (" + location + ")", report);
+                """.formatted(locationText, line, reason);
+        return new ConfigFileException(
+                locationText + ": " + line + ": " + reason, reason + " (" + location + ")", report);
     }
 
     /// The reason and the place, without the line, which may have a password.

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Later lines override earlier ones, so the command line comes last. `include` is resolved here. It takes a file name,
 /// or a pattern whose files are read in the order of their names.
 ///
-/// @param file the main file, null if there is none
-public record ConfigLines(@Nullable Path file, List<Line> lines) {
+/// @param mainFile the main file, null if there is none
+public record ConfigLines(@Nullable Path mainFile, List<Line> lines) {
     static final String STDIN_ARGUMENT = "-";
 
     /// One directive.
@@ -29,7 +29,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
     /// @param words at least one: the directive's name as it was written, then its arguments
     public record Line(String location, String text, List<String> words) {
         /// The directive in lower case.
-        public String name() {
+        public String directiveName() {
             return Ascii.toLowerCase(words.getFirst());
         }
 
@@ -49,16 +49,19 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
 
     /// A copy that keeps only the last line of the given directive, and all lines of other directives.
     ConfigLines withOnlyLastLineOf(String directive) {
-        var kept = new ArrayList<>(lines);
-        var overruled =
-                lines.stream().filter(line -> line.name().equals(directive)).toList();
-        overruled.stream().limit(Math.max(0, overruled.size() - 1)).forEach(kept::remove);
-        return new ConfigLines(file, kept);
+        var keptLines = new ArrayList<>(lines);
+        var linesOfDirective = lines.stream()
+                .filter(line -> line.directiveName().equals(directive))
+                .toList();
+        linesOfDirective.stream()
+                .limit(Math.max(0, linesOfDirective.size() - 1))
+                .forEach(keptLines::remove);
+        return new ConfigLines(mainFile, keptLines);
     }
 
-    /// Whether a line stands in [#file()] itself.
+    /// Whether a line stands in [#mainFile()] itself.
     public boolean isInMainFile(Line line) {
-        return file != null && line.location().startsWith(locationPrefix(file.toString()));
+        return mainFile != null && line.location().startsWith(locationPrefix(mainFile.toString()));
     }
 
     private static String locationPrefix(String file) {
@@ -72,45 +75,47 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
                         || commandLine.getLast().equals(STDIN_ARGUMENT));
     }
 
-    private static void readFile(Path file, List<Line> into, List<Path> includedBy) throws ConfigFileException {
-        if (includedBy.contains(file)) {
+    private static void readFile(Path file, List<Line> parsedLines, List<Path> includingFiles)
+            throws ConfigFileException {
+        if (includingFiles.contains(file)) {
             throw ConfigFileException.unreadable(file.toString(), "it includes itself");
         }
-        var path = new ArrayList<>(includedBy);
-        path.add(file);
-        parseText(file.toString(), readText(file), into, path);
+        var includeChain = new ArrayList<>(includingFiles);
+        includeChain.add(file);
+        parseText(file.toString(), readText(file), parsedLines, includeChain);
     }
 
     /// Adds the lines of a text.
     ///
-    /// @param includedBy the files that are being read, which the text must not include again
-    static void parseText(String name, String content, List<Line> into, List<Path> includedBy)
+    /// @param includingFiles the files that are being read, which the text must not include again
+    static void parseText(String sourceName, String content, List<Line> parsedLines, List<Path> includingFiles)
             throws ConfigFileException {
-        int number = 0;
-        for (var raw : content.split("\n", -1)) {
-            number++;
-            var text = raw.strip();
+        int lineNumber = 0;
+        for (var rawLine : content.split("\n", -1)) {
+            lineNumber++;
+            var text = rawLine.strip();
             if (text.isEmpty() || text.startsWith("#")) {
                 continue;
             }
-            var place = locationPrefix(name) + number;
+            var location = locationPrefix(sourceName) + lineNumber;
             var words = ConfigWords.split(text);
             if (words == null || words.isEmpty()) {
-                throw ConfigFileException.invalidLine(place, text, "Unbalanced quotes in configuration line");
+                throw ConfigFileException.invalidLine(location, text, "Unbalanced quotes in configuration line");
             }
-            var line = new Line(place, text, words);
-            addOrInclude(line, into, includedBy);
+            var line = new Line(location, text, words);
+            addLineOrExpandInclude(line, parsedLines, includingFiles);
         }
     }
 
     /// Adds a line, or the lines of the files that it includes.
-    static void addOrInclude(Line line, List<Line> into, List<Path> includedBy) throws ConfigFileException {
-        if (line.name().equals("include") && line.arguments().size() == 1) {
+    static void addLineOrExpandInclude(Line line, List<Line> parsedLines, List<Path> includingFiles)
+            throws ConfigFileException {
+        if (line.directiveName().equals("include") && line.arguments().size() == 1) {
             for (var included : resolveInclude(line.arguments().getFirst())) {
-                readFile(included, into, includedBy);
+                readFile(included, parsedLines, includingFiles);
             }
         } else {
-            into.add(line);
+            parsedLines.add(line);
         }
     }
 
@@ -125,15 +130,15 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
     }
 
     /// A pattern that matches nothing includes nothing, even if its directory is missing.
-    private static List<Path> resolveInclude(String name) throws ConfigFileException {
-        if (name.chars().noneMatch(c -> c == '*' || c == '?' || c == '[')) {
-            return List.of(Path.of(name).toAbsolutePath().normalize());
+    private static List<Path> resolveInclude(String pathOrGlob) throws ConfigFileException {
+        if (pathOrGlob.chars().noneMatch(c -> c == '*' || c == '?' || c == '[')) {
+            return List.of(Path.of(pathOrGlob).toAbsolutePath().normalize());
         }
-        int slash = name.lastIndexOf('/');
-        var directory = Path.of(slash < 0 ? "." : name.substring(0, slash + 1))
+        int lastSlashIndex = pathOrGlob.lastIndexOf('/');
+        var directory = Path.of(lastSlashIndex < 0 ? "." : pathOrGlob.substring(0, lastSlashIndex + 1))
                 .toAbsolutePath()
                 .normalize();
-        var matcher = FileSystems.getDefault().getPathMatcher("glob:" + name.substring(slash + 1));
+        var matcher = FileSystems.getDefault().getPathMatcher("glob:" + pathOrGlob.substring(lastSlashIndex + 1));
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
@@ -142,7 +147,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
                     .sorted()
                     .toList();
         } catch (IOException e) {
-            throw ConfigFileException.unreadable(name, ErrorText.of(e));
+            throw ConfigFileException.unreadable(pathOrGlob, ErrorText.of(e));
         }
     }
 }

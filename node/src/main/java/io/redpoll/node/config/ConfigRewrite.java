@@ -39,14 +39,14 @@ public final class ConfigRewrite {
     record Result(List<String> lines, Config configAfterRestart) {}
 
     private final Config config;
-    private final List<List<String>> users;
+    private final List<List<String>> userLinesToWrite;
     private final List<String> oldLines;
     private final List<String> newLines = new ArrayList<>();
-    private final Map<Setting<?>, Iterator<String>> linesToWrite = new HashMap<>();
+    private final Map<Setting<?>, Iterator<String>> unwrittenLinesBySetting = new HashMap<>();
 
-    private ConfigRewrite(Config config, List<List<String>> users, List<String> oldLines) {
+    private ConfigRewrite(Config config, List<List<String>> userLinesToWrite, List<String> oldLines) {
         this.config = config;
-        this.users = users;
+        this.userLinesToWrite = userLinesToWrite;
         this.oldLines = oldLines;
     }
 
@@ -54,23 +54,25 @@ public final class ConfigRewrite {
     /// command line, because a start refuses a user that is defined twice.
     ///
     /// @throws ConfigException if the next start would refuse them
-    static Result prepare(Path file, Config config, NextStart nextStart) throws ConfigException, IOException {
-        var before = Files.exists(file) ? readLines(file) : List.<String>of();
-        Config next;
+    static Result prepare(Path file, Config config, NextStart restartConfigReader) throws ConfigException, IOException {
+        var oldLines = Files.exists(file) ? readLines(file) : List.<String>of();
+        Config configAfterRestart;
         try {
-            next = nextStart.read(String.join("\n", new ConfigRewrite(config, List.of(), before).buildLines()));
+            configAfterRestart = restartConfigReader.read(
+                    String.join("\n", new ConfigRewrite(config, List.of(), oldLines).buildLines()));
         } catch (ConfigFileException e) {
             throw wouldNotStartError(e.summary());
         }
-        var elsewhere = next.get(AclConfig.USER);
-        var names = elsewhere.stream().map(List::getFirst).collect(Collectors.toSet());
+        var usersFromOtherSources = configAfterRestart.get(AclConfig.USER);
+        var otherSourceUserNames =
+                usersFromOtherSources.stream().map(List::getFirst).collect(Collectors.toSet());
         var users = config.get(AclConfig.USER).stream()
-                .filter(user -> !names.contains(user.getFirst()))
+                .filter(user -> !otherSourceUserNames.contains(user.getFirst()))
                 .toList();
-        next.setWithoutNotifying(
+        configAfterRestart.setWithoutNotifying(
                 AclConfig.USER,
-                Stream.concat(elsewhere.stream(), users.stream()).toList());
-        return new Result(new ConfigRewrite(config, users, before).buildLines(), next);
+                Stream.concat(usersFromOtherSources.stream(), users.stream()).toList());
+        return new Result(new ConfigRewrite(config, users, oldLines).buildLines(), configAfterRestart);
     }
 
     /// The error of a rewrite after which the node would not start.
@@ -81,31 +83,31 @@ public final class ConfigRewrite {
     /// The lines of the new file.
     private List<String> buildLines() {
         oldLines.forEach(this::keepOrReplaceLine);
-        var missing = new ArrayList<String>();
+        var missingLines = new ArrayList<String>();
         for (var setting : config.settings()) {
-            addMissingLines(setting, missing);
+            addMissingLines(setting, missingLines);
         }
-        if (!missing.isEmpty() && !newLines.contains(REWRITE_MARKER_LINE)) {
+        if (!missingLines.isEmpty() && !newLines.contains(REWRITE_MARKER_LINE)) {
             if (!newLines.isEmpty() && !newLines.getLast().isEmpty()) {
                 newLines.add("");
             }
             newLines.add(REWRITE_MARKER_LINE);
         }
-        newLines.addAll(missing);
+        newLines.addAll(missingLines);
         return newLines;
     }
 
     private void keepOrReplaceLine(String line) {
         var words = line.isBlank() || line.strip().startsWith("#") ? null : ConfigWords.split(line);
-        var setting = words == null || words.isEmpty() ? null : config.find(words.getFirst());
+        var setting = words == null || words.isEmpty() ? null : config.findSetting(words.getFirst());
         if (words == null || setting == null || !setting.isIncludedInRewrite()) {
             newLines.add(line);
             return;
         }
-        var next = linesToWrite.computeIfAbsent(setting, this::lineIteratorOf);
-        if (next.hasNext()) {
-            var replacement = next.next();
-            newLines.add(isLineUpToDate(setting, words.subList(1, words.size()), next) ? line : replacement);
+        var unwrittenLines = unwrittenLinesBySetting.computeIfAbsent(setting, this::lineIteratorOf);
+        if (unwrittenLines.hasNext()) {
+            var replacement = unwrittenLines.next();
+            newLines.add(isLineUpToDate(setting, words.subList(1, words.size()), unwrittenLines) ? line : replacement);
         }
     }
 
@@ -119,7 +121,7 @@ public final class ConfigRewrite {
 
     @SuppressWarnings("unchecked") // T is the type of the users then
     private <T> T valueOf(Setting<T> setting) {
-        return setting.equals(AclConfig.USER) ? (T) users : config.get(setting);
+        return setting.equals(AclConfig.USER) ? (T) userLinesToWrite : config.get(setting);
     }
 
     /// Whether the value needs only one line, and the present line already has it.
@@ -134,12 +136,12 @@ public final class ConfigRewrite {
         }
     }
 
-    private <T> void addMissingLines(Setting<T> setting, List<String> into) {
-        var lines = linesToWrite.get(setting);
+    private <T> void addMissingLines(Setting<T> setting, List<String> missingLines) {
+        var lines = unwrittenLinesBySetting.get(setting);
         if (lines != null) {
-            lines.forEachRemaining(into::add);
+            lines.forEachRemaining(missingLines::add);
         } else if (setting.isIncludedInRewrite() && !valueOf(setting).equals(setting.defaultValue())) {
-            into.addAll(linesOf(setting));
+            missingLines.addAll(linesOf(setting));
         }
     }
 

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The sources of a start's directives. The files are read at each call, and everything else only once.
 ///
-/// @param file the main file, null if there is none
-/// @param overrides the directives of the standard input, the environment and the command line, in this order
-public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<String, String> environment) {
-    private static final String COMMAND_LINE = "the command line";
+/// @param mainFile the main file, null if there is none
+/// @param overridingLines the directives of the standard input, the environment and the command line, in this order
+public record ConfigSources(@Nullable Path mainFile, List<Line> overridingLines, Map<String, String> environment) {
+    private static final String COMMAND_LINE_LOCATION = "the command line";
     private static final Set<String> OPTIONS_WITHOUT_VALUE = Set.of("save", "sentinel");
 
     /// Reads `[file] [--name value …]`.
@@ -44,60 +44,62 @@ public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<Strin
             words.remove(words.getFirst().equals(ConfigLines.STDIN_ARGUMENT) ? 0 : words.size() - 1);
             ConfigLines.parseText("the standard input", stdinText, overrides, List.of());
         }
-        ConfigEnvironment.read(environment, overrides);
+        ConfigEnvironment.appendLinesFromEnvironment(environment, overrides);
         parseOptions(words, overrides);
         return new ConfigSources(file, List.copyOf(overrides), environment);
     }
 
     ConfigLines readLines() throws ConfigFileException {
-        return linesWithMainFile(file == null ? "" : ConfigLines.readText(file));
+        return linesWithMainFile(mainFile == null ? "" : ConfigLines.readText(mainFile));
     }
 
     /// The directives of a start at which the main file has this text.
     ConfigLines linesWithMainFile(String fileText) throws ConfigFileException {
         var lines = new ArrayList<Line>();
-        ConfigEnvironment.readDefaults(environment, lines);
-        if (file != null) {
-            ConfigLines.parseText(file.toString(), fileText, lines, List.of(file));
+        ConfigEnvironment.appendDefaultLines(environment, lines);
+        if (mainFile != null) {
+            ConfigLines.parseText(mainFile.toString(), fileText, lines, List.of(mainFile));
         }
         ConfigEnvironment.removeOverriddenSaveLines(environment, lines);
-        lines.addAll(overrides);
+        lines.addAll(overridingLines);
         ConfigEnvironment.refuseBitnamiVariables(environment, lines);
         ConfigEnvironment.requirePasswordIfRequested(environment, lines);
-        return new ConfigLines(file, lines);
+        return new ConfigLines(mainFile, lines);
     }
 
     /// Parses the options of a command line. As in Redis, a word that begins with two hyphens names a directive, unless
     /// the previous directive still needs its value. `--save` and `--sentinel` need no value (server.c, main).
-    private static void parseOptions(List<String> arguments, List<Line> into) throws ConfigFileException {
-        List<String> words = new ArrayList<>();
+    private static void parseOptions(List<String> arguments, List<Line> configLines) throws ConfigFileException {
+        List<String> currentOptionWords = new ArrayList<>();
         for (var argument : arguments) {
-            boolean isName = argument.startsWith("--") && argument.length() > 2;
-            boolean lacksValue =
-                    words.size() == 1 && !OPTIONS_WITHOUT_VALUE.contains(Ascii.toLowerCase(words.getFirst()));
-            if (isName && !lacksValue) {
-                addOption(words, into);
+            boolean isOptionName = argument.startsWith("--") && argument.length() > 2;
+            boolean lacksValue = currentOptionWords.size() == 1
+                    && !OPTIONS_WITHOUT_VALUE.contains(Ascii.toLowerCase(currentOptionWords.getFirst()));
+            if (isOptionName && !lacksValue) {
+                addOption(currentOptionWords, configLines);
                 var parts = ConfigWords.split(argument.substring(2));
-                words = new ArrayList<>(parts == null || parts.isEmpty() ? List.of(argument.substring(2)) : parts);
-            } else if (words.isEmpty()) {
+                currentOptionWords =
+                        new ArrayList<>(parts == null || parts.isEmpty() ? List.of(argument.substring(2)) : parts);
+            } else if (currentOptionWords.isEmpty()) {
                 throw ConfigFileException.invalidLine(
-                        COMMAND_LINE, argument, "Bad directive or wrong number of arguments");
+                        COMMAND_LINE_LOCATION, argument, "Bad directive or wrong number of arguments");
             } else {
-                words.add(argument);
+                currentOptionWords.add(argument);
             }
         }
-        addOption(words, into);
+        addOption(currentOptionWords, configLines);
     }
 
-    private static void addOption(List<String> words, List<Line> into) throws ConfigFileException {
+    private static void addOption(List<String> words, List<Line> configLines) throws ConfigFileException {
         if (words.isEmpty()) {
             return;
         }
         if (words.size() == 1 && words.getFirst().equalsIgnoreCase("save")) {
             words.add("");
         }
-        var quoted = words.stream().skip(1).map(ConfigWords::quote).toList();
-        var text = words.getFirst() + (quoted.isEmpty() ? "" : " " + String.join(" ", quoted));
-        ConfigLines.addOrInclude(new Line(COMMAND_LINE, text, List.copyOf(words)), into, List.of());
+        var quotedValues = words.stream().skip(1).map(ConfigWords::quote).toList();
+        var text = words.getFirst() + (quotedValues.isEmpty() ? "" : " " + String.join(" ", quotedValues));
+        ConfigLines.addLineOrExpandInclude(
+                new Line(COMMAND_LINE_LOCATION, text, List.copyOf(words)), configLines, List.of());
     }
 }

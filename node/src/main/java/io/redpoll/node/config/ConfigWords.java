@@ -18,7 +18,7 @@ public final class ConfigWords {
             CharMatcher.inRange(' ', '~').negate().or(CharMatcher.anyOf("\"\\")).precomputed();
 
     private final String line;
-    private int position;
+    private int readOffset;
 
     private ConfigWords(String line) {
         this.line = line;
@@ -26,16 +26,16 @@ public final class ConfigWords {
 
     /// The words, or null if a quote is not closed or is followed by more of a word.
     public static @Nullable List<String> split(String line) {
-        var words = new ConfigWords(line);
-        var found = new ArrayList<String>();
-        while (words.skipBlanks()) {
-            var word = words.readWord();
+        var parser = new ConfigWords(line);
+        var words = new ArrayList<String>();
+        while (parser.skipBlanksAndCheckForWord()) {
+            var word = parser.readWord();
             if (word == null) {
                 return null;
             }
-            found.add(word);
+            words.add(word);
         }
-        return found;
+        return words;
     }
 
     /// Like [#split(String)], for words that may be binary: each `\xHH` is one byte, and all other text is UTF-8.
@@ -52,7 +52,7 @@ public final class ConfigWords {
     }
 
     /// The most characters that escapes add to a word when it is quoted.
-    public static long escapeOverheadMax(String word) {
+    public static long escapeOverheadCharsMax(String word) {
         return 3L * CHARS_TO_ESCAPE.countIn(word);
     }
 
@@ -80,23 +80,23 @@ public final class ConfigWords {
         return quoted.append('"').toString();
     }
 
-    private boolean skipBlanks() {
-        while (position < line.length() && isBlank(line.charAt(position))) {
-            position++;
+    private boolean skipBlanksAndCheckForWord() {
+        while (readOffset < line.length() && isBlank(line.charAt(readOffset))) {
+            readOffset++;
         }
-        return position < line.length();
+        return readOffset < line.length();
     }
 
     private @Nullable String readWord() {
         var word = new StringBuilder();
-        while (position < line.length()) {
-            char c = line.charAt(position++);
+        while (readOffset < line.length()) {
+            char c = line.charAt(readOffset++);
             if (isBlank(c)) {
                 break;
             }
             if (c == '"' || c == '\'') {
-                boolean isClosed = c == '"' ? readDoubleQuoted(word) : readSingleQuoted(word);
-                return isClosed && (position == line.length() || isBlank(line.charAt(position)))
+                boolean isClosed = c == '"' ? tryReadDoubleQuoted(word) : tryReadSingleQuoted(word);
+                return isClosed && (readOffset == line.length() || isBlank(line.charAt(readOffset)))
                         ? word.toString()
                         : null;
             }
@@ -105,17 +105,17 @@ public final class ConfigWords {
         return word.toString();
     }
 
-    private boolean readDoubleQuoted(StringBuilder word) {
-        while (position < line.length()) {
+    private boolean tryReadDoubleQuoted(StringBuilder word) {
+        while (readOffset < line.length()) {
             if (isAtHexEscape()) {
                 word.append(readHexEscapes());
                 continue;
             }
-            char c = line.charAt(position++);
+            char c = line.charAt(readOffset++);
             if (c == '"') {
                 return true;
             }
-            if (c == '\\' && position < line.length()) {
+            if (c == '\\' && readOffset < line.length()) {
                 word.append(readEscapedChar());
             } else {
                 word.append(c);
@@ -125,22 +125,22 @@ public final class ConfigWords {
     }
 
     private boolean isAtHexEscape() {
-        return position + 3 < line.length()
-                && line.startsWith("\\x", position)
-                && HexFormat.isHexDigit(line.charAt(position + 2))
-                && HexFormat.isHexDigit(line.charAt(position + 3));
+        return readOffset + 3 < line.length()
+                && line.startsWith("\\x", readOffset)
+                && HexFormat.isHexDigit(line.charAt(readOffset + 2))
+                && HexFormat.isHexDigit(line.charAt(readOffset + 3));
     }
 
     private String readHexEscapes() {
         var bytes = new ByteArrayOutputStream();
-        for (; isAtHexEscape(); position += 4) {
-            bytes.write(HexFormat.fromHexDigits(line, position + 2, position + 4));
+        for (; isAtHexEscape(); readOffset += 4) {
+            bytes.write(HexFormat.fromHexDigits(line, readOffset + 2, readOffset + 4));
         }
         return LosslessUtf8.decode(bytes.toByteArray());
     }
 
     private char readEscapedChar() {
-        char c = line.charAt(position++);
+        char c = line.charAt(readOffset++);
         return switch (c) {
             case 'n' -> '\n';
             case 'r' -> '\r';
@@ -151,14 +151,14 @@ public final class ConfigWords {
         };
     }
 
-    private boolean readSingleQuoted(StringBuilder word) {
-        while (position < line.length()) {
-            char c = line.charAt(position++);
+    private boolean tryReadSingleQuoted(StringBuilder word) {
+        while (readOffset < line.length()) {
+            char c = line.charAt(readOffset++);
             if (c == '\'') {
                 return true;
             }
-            if (c == '\\' && position < line.length() && line.charAt(position) == '\'') {
-                position++;
+            if (c == '\\' && readOffset < line.length() && line.charAt(readOffset) == '\'') {
+                readOffset++;
                 word.append('\'');
             } else {
                 word.append(c);

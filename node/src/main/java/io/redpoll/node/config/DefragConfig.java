@@ -3,27 +3,29 @@ package io.redpoll.node.config;
 /// When and how fast memory is defragmented: `activedefrag` and `active-defrag-*`.
 ///
 /// @param wastedBytesMin wasted bytes below which nothing is done
-/// @param lowerThresholdPercent waste, relative to the memory in use, at which defragmentation starts, with
+/// @param wasteLowerThresholdPercent waste, relative to the memory in use, at which defragmentation starts, with
 ///     `cycleMinPercent` of one processor's time
-/// @param upperThresholdPercent waste at which `cycleMaxPercent` of the time is spent
+/// @param wasteUpperThresholdPercent waste at which `cycleMaxPercent` of the time is spent
 public record DefragConfig(
         boolean isEnabled,
         long wastedBytesMin,
-        int lowerThresholdPercent,
-        int upperThresholdPercent,
-        int cycleMinPercent,
-        int cycleMaxPercent) {
+        int wasteLowerThresholdPercent,
+        int wasteUpperThresholdPercent,
+        int cpuPercentMin,
+        int cpuPercentMax) {
     /// Redis's defaults, but switched on, and with a tenth of its threshold for waste: here, moving a record changes
     /// only one reference.
     public static final DefragConfig DEFAULT = new DefragConfig(true, 10L << 20, 10, 100, 1, 25);
 
     /// Replaces the default of `cycleMaxPercent` while the allocator holds a tenth more than `maxmemory`.
-    private static final int URGENT_CYCLE_PERCENT = 80;
+    private static final int URGENT_CPU_PERCENT = 80;
 
     /// Whether there is enough waste to start.
     public boolean shouldDefragment(long usedBytes, long reservedBytes) {
-        long waste = reservedBytes - usedBytes;
-        return isEnabled && waste >= wastedBytesMin && percent(waste, usedBytes) >= lowerThresholdPercent;
+        long wastedBytes = reservedBytes - usedBytes;
+        return isEnabled
+                && wastedBytes >= wastedBytesMin
+                && percentOf(wastedBytes, usedBytes) >= wasteLowerThresholdPercent;
     }
 
     /// Percent of one processor's time, in proportion to the waste. Far above `maxmemory`, it is the maximum.
@@ -31,17 +33,19 @@ public record DefragConfig(
     /// @param maxmemoryBytes 0 for no limit
     public int cpuEffortPercent(long usedBytes, long reservedBytes, long maxmemoryBytes) {
         if (maxmemoryBytes > 0 && reservedBytes - maxmemoryBytes > maxmemoryBytes / 10) {
-            return cycleMaxPercent == DEFAULT.cycleMaxPercent ? URGENT_CYCLE_PERCENT : cycleMaxPercent;
+            return cpuPercentMax == DEFAULT.cpuPercentMax ? URGENT_CPU_PERCENT : cpuPercentMax;
         }
-        double waste = percent(reservedBytes - usedBytes, usedBytes);
-        double share = upperThresholdPercent <= lowerThresholdPercent
+        double wastePercent = percentOf(reservedBytes - usedBytes, usedBytes);
+        double fractionBetweenThresholds = wasteUpperThresholdPercent <= wasteLowerThresholdPercent
                 ? 1
-                : (waste - lowerThresholdPercent) / (upperThresholdPercent - lowerThresholdPercent);
-        int percent = (int) (cycleMinPercent + Math.clamp(share, 0, 1) * (cycleMaxPercent - cycleMinPercent));
-        return Math.max(1, percent);
+                : (wastePercent - wasteLowerThresholdPercent)
+                        / (wasteUpperThresholdPercent - wasteLowerThresholdPercent);
+        int cpuPercent =
+                (int) (cpuPercentMin + Math.clamp(fractionBetweenThresholds, 0, 1) * (cpuPercentMax - cpuPercentMin));
+        return Math.max(1, cpuPercent);
     }
 
-    private static double percent(long part, long whole) {
+    private static double percentOf(long part, long whole) {
         return part * 100.0 / Math.max(1, whole);
     }
 }

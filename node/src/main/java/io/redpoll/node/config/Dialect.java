@@ -9,13 +9,13 @@ public enum Dialect {
     VALKEY("valkey", "9.1.0", "7.2.4");
 
     private final String serverName;
-    private final String version;
-    private final String redisVersion;
+    private final String serverVersion;
+    private final String reportedRedisVersion;
 
-    Dialect(String serverName, String version, String redisVersion) {
+    Dialect(String serverName, String serverVersion, String reportedRedisVersion) {
         this.serverName = serverName;
-        this.version = version;
-        this.redisVersion = redisVersion;
+        this.serverVersion = serverVersion;
+        this.reportedRedisVersion = reportedRedisVersion;
     }
 
     /// The name of the server in HELLO.
@@ -24,12 +24,12 @@ public enum Dialect {
     }
 
     /// The server's own version, in HELLO.
-    public String version() {
-        return version;
+    public String serverVersion() {
+        return serverVersion;
     }
 
     /// The version of Redis, in INFO and in scripts.
-    public String redisVersion() {
-        return redisVersion;
+    public String reportedRedisVersion() {
+        return reportedRedisVersion;
     }
 }

@@ -2,29 +2,29 @@ package io.redpoll.node.config;
 
 /// The limits up to which values keep their compact encoding, with Redis's names. OBJECT ENCODING shows the result.
 ///
-/// @param hashEntriesMax `hash-max-listpack-entries`: fields of a packed hash
-/// @param hashValueBytesMax `hash-max-listpack-value`: bytes of each of its fields and values
+/// @param hashListpackEntriesMax `hash-max-listpack-entries`: fields of a packed hash
+/// @param hashListpackValueBytesMax `hash-max-listpack-value`: bytes of each of its fields and values
 /// @param listMaxListpackSize `list-max-listpack-size`: elements of a packed list or of a large list's node if
 ///     positive; bytes if −1 (4 KiB) to −5 (64 KiB), see [#listNodeBytesMax()]
 /// @param intsetEntriesMax `set-max-intset-entries`: members of a set of whole numbers
-/// @param setEntriesMax `set-max-listpack-entries`: members of a packed set
-/// @param setValueBytesMax `set-max-listpack-value`: bytes of each of its members
-/// @param sortedSetEntriesMax `zset-max-listpack-entries`: members of a packed sorted set
-/// @param sortedSetValueBytesMax `zset-max-listpack-value`: bytes of each of its members
+/// @param setListpackEntriesMax `set-max-listpack-entries`: members of a packed set
+/// @param setListpackValueBytesMax `set-max-listpack-value`: bytes of each of its members
+/// @param sortedSetListpackEntriesMax `zset-max-listpack-entries`: members of a packed sorted set
+/// @param sortedSetListpackValueBytesMax `zset-max-listpack-value`: bytes of each of its members
 /// @param streamNodeBytesMax `stream-node-max-bytes`: bytes of one node of a stream; 0 for no limit
 /// @param streamNodeEntriesMax `stream-node-max-entries`: entries of one node of a stream; 0 for no limit
 /// @param streamIdempotencySeconds `stream-idmp-duration`: how long a stream keeps the ids of idempotent producers
 /// @param streamIdempotentIdsMax `stream-idmp-maxsize`: how many it keeps for each producer
 /// @param hllSparseBytesMax `hll-sparse-max-bytes`: bytes of a sparse HyperLogLog
 public record EncodingConfig(
-        long hashEntriesMax,
-        long hashValueBytesMax,
+        long hashListpackEntriesMax,
+        long hashListpackValueBytesMax,
         int listMaxListpackSize,
         long intsetEntriesMax,
-        long setEntriesMax,
-        long setValueBytesMax,
-        long sortedSetEntriesMax,
-        long sortedSetValueBytesMax,
+        long setListpackEntriesMax,
+        long setListpackValueBytesMax,
+        long sortedSetListpackEntriesMax,
+        long sortedSetListpackValueBytesMax,
         long streamNodeBytesMax,
         long streamNodeEntriesMax,
         int streamIdempotencySeconds,
@@ -45,18 +45,18 @@ public record EncodingConfig(
     private static final int SMALLEST_LIST_NODE_LIMIT_BYTES = 4096;
 
     /// The lowest meaningful `list-max-listpack-size`. Lower values are accepted, and mean the same.
-    private static final int LIST_NODE_SIZE_MIN = -5;
+    private static final int LIST_NODE_SIZE_SETTING_MIN = -5;
 
     /// The size limit of a list node whose configured limit is a number of elements, as in Redis (quicklist.c,
     /// SIZE_SAFETY_LIMIT).
-    private static final int LIST_NODE_SAFETY_LIMIT_BYTES = 8192;
+    private static final int COUNT_LIMITED_LIST_NODE_BYTES_MAX = 8192;
 
     static final Settings ALL = new Settings();
     static final Setting<Long> HASH_MAX_LISTPACK_ENTRIES = ALL.longNumber(
-                    "hash-max-listpack-entries", DEFAULT.hashEntriesMax, 0, Long.MAX_VALUE)
+                    "hash-max-listpack-entries", DEFAULT.hashListpackEntriesMax, 0, Long.MAX_VALUE)
             .withAliases("hash-max-ziplist-entries");
     static final Setting<Long> HASH_MAX_LISTPACK_VALUE = ALL.byteSize(
-                    "hash-max-listpack-value", DEFAULT.hashValueBytesMax, 0, Long.MAX_VALUE)
+                    "hash-max-listpack-value", DEFAULT.hashListpackValueBytesMax, 0, Long.MAX_VALUE)
             .withAliases("hash-max-ziplist-value");
     static final Setting<Integer> LIST_MAX_LISTPACK_SIZE = ALL.number(
                     "list-max-listpack-size", DEFAULT.listMaxListpackSize, Integer.MIN_VALUE, Integer.MAX_VALUE)
@@ -64,14 +64,14 @@ public record EncodingConfig(
     static final Setting<Long> SET_MAX_INTSET_ENTRIES =
             ALL.longNumber("set-max-intset-entries", DEFAULT.intsetEntriesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> SET_MAX_LISTPACK_ENTRIES =
-            ALL.longNumber("set-max-listpack-entries", DEFAULT.setEntriesMax, 0, Long.MAX_VALUE);
+            ALL.longNumber("set-max-listpack-entries", DEFAULT.setListpackEntriesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> SET_MAX_LISTPACK_VALUE =
-            ALL.byteSize("set-max-listpack-value", DEFAULT.setValueBytesMax, 0, Long.MAX_VALUE);
+            ALL.byteSize("set-max-listpack-value", DEFAULT.setListpackValueBytesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> ZSET_MAX_LISTPACK_ENTRIES = ALL.longNumber(
-                    "zset-max-listpack-entries", DEFAULT.sortedSetEntriesMax, 0, Long.MAX_VALUE)
+                    "zset-max-listpack-entries", DEFAULT.sortedSetListpackEntriesMax, 0, Long.MAX_VALUE)
             .withAliases("zset-max-ziplist-entries");
     static final Setting<Long> ZSET_MAX_LISTPACK_VALUE = ALL.byteSize(
-                    "zset-max-listpack-value", DEFAULT.sortedSetValueBytesMax, 0, Long.MAX_VALUE)
+                    "zset-max-listpack-value", DEFAULT.sortedSetListpackValueBytesMax, 0, Long.MAX_VALUE)
             .withAliases("zset-max-ziplist-value");
     static final Setting<Long> STREAM_NODE_MAX_BYTES =
             ALL.byteSize("stream-node-max-bytes", DEFAULT.streamNodeBytesMax, 0, Long.MAX_VALUE);
@@ -106,8 +106,8 @@ public record EncodingConfig(
     public int listNodeBytesMax() {
         // As in Redis: −1 is 4 KiB and each further step doubles it; 0 allows one element (quicklist.c).
         return listMaxListpackSize >= 0
-                ? LIST_NODE_SAFETY_LIMIT_BYTES
-                : SMALLEST_LIST_NODE_LIMIT_BYTES << (-1 - Math.max(listMaxListpackSize, LIST_NODE_SIZE_MIN));
+                ? COUNT_LIMITED_LIST_NODE_BYTES_MAX
+                : SMALLEST_LIST_NODE_LIMIT_BYTES << (-1 - Math.max(listMaxListpackSize, LIST_NODE_SIZE_SETTING_MIN));
     }
 
     /// The most elements in a list's node.

@@ -28,28 +28,28 @@ public enum EventClass {
 
     KEY_MISS('m', 1 << 15);
 
-    private static final int LAST_BIT_IN_ALIAS_A = 1 << 9;
+    private static final int LAST_BIT_OF_ALL_EVENTS_FLAG = 1 << 9;
 
-    private final char character;
-    private final int bit;
+    private final char configLetter;
+    private final int bitMask;
 
-    EventClass(char character, int bit) {
-        this.character = character;
-        this.bit = bit;
+    EventClass(char configLetter, int bitMask) {
+        this.configLetter = configLetter;
+        this.bitMask = bitMask;
     }
 
     /// As the directive spells it.
-    public char character() {
-        return character;
+    public char configLetter() {
+        return configLetter;
     }
 
     /// Whether `A` includes it.
-    public boolean isInAliasA() {
-        return bit <= LAST_BIT_IN_ALIAS_A;
+    public boolean isIncludedInAllEventsFlag() {
+        return bitMask <= LAST_BIT_OF_ALL_EVENTS_FLAG;
     }
 
     /// Its bit in a set of classes.
-    public int bit() {
-        return bit;
+    public int bitMask() {
+        return bitMask;
     }
 }

@@ -2,20 +2,20 @@ package io.redpoll.node.config;
 
 /// A set of event classes: the value of `notify-keyspace-events`.
 ///
-/// @param bits see [EventClass#bit()]
-public record EventClasses(int bits) {
+/// @param enabledClassBits see [EventClass#bitMask()]
+public record EventClasses(int enabledClassBits) {
     public static final EventClasses NONE = new EventClasses(0);
 
-    private static final char ALL_CLASSES_ALIAS = 'A';
+    private static final char ALL_EVENTS_LETTER = 'A';
 
     /// Whether the set has a class.
-    public boolean has(EventClass type) {
-        return (bits & type.bit()) != 0;
+    public boolean has(EventClass eventClass) {
+        return (enabledClassBits & eventClass.bitMask()) != 0;
     }
 
     /// Whether events of the class are published at all.
-    public boolean publishes(EventClass type) {
-        return has(type) && (has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT));
+    public boolean publishes(EventClass eventClass) {
+        return has(eventClass) && (has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT));
     }
 
     static SettingType<EventClasses> settingType() {
@@ -25,20 +25,21 @@ public record EventClasses(int bits) {
     private static EventClasses parse(String word) throws ConfigException {
         int bits = 0;
         for (int i = 0; i < word.length(); i++) {
-            int found = bitsOf(word.charAt(i));
-            if (found == 0) {
+            int letterBits = bitsOfLetter(word.charAt(i));
+            if (letterBits == 0) {
                 throw new ConfigException("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
             }
-            bits |= found;
+            bits |= letterBits;
         }
         return new EventClasses(bits);
     }
 
-    private static int bitsOf(char character) {
+    private static int bitsOfLetter(char character) {
         int bits = 0;
-        for (var type : EventClass.values()) {
-            if (type.character() == character || (character == ALL_CLASSES_ALIAS && type.isInAliasA())) {
-                bits |= type.bit();
+        for (var eventClass : EventClass.values()) {
+            if (eventClass.configLetter() == character
+                    || (character == ALL_EVENTS_LETTER && eventClass.isIncludedInAllEventsFlag())) {
+                bits |= eventClass.bitMask();
             }
         }
         return bits;
@@ -49,13 +50,13 @@ public record EventClasses(int bits) {
     @Override
     public String toString() {
         var text = new StringBuilder();
-        boolean all = (bits & bitsOf(ALL_CLASSES_ALIAS)) == bitsOf(ALL_CLASSES_ALIAS);
-        if (all) {
-            text.append(ALL_CLASSES_ALIAS);
+        boolean hasAllEvents = (enabledClassBits & bitsOfLetter(ALL_EVENTS_LETTER)) == bitsOfLetter(ALL_EVENTS_LETTER);
+        if (hasAllEvents) {
+            text.append(ALL_EVENTS_LETTER);
         }
-        for (var type : EventClass.values()) {
-            if (has(type) && !(all && type.isInAliasA())) {
-                text.append(type.character());
+        for (var eventClass : EventClass.values()) {
+            if (has(eventClass) && !(hasAllEvents && eventClass.isIncludedInAllEventsFlag())) {
+                text.append(eventClass.configLetter());
             }
         }
         return text.toString();

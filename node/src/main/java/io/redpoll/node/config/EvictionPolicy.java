@@ -37,11 +37,11 @@ public enum EvictionPolicy {
 
     /// Whether the policy needs to know when keys were last used.
     public boolean tracksRecency() {
-        return this == ALLKEYS_LRU || this == VOLATILE_LRU || ignoresReads();
+        return this == ALLKEYS_LRU || this == VOLATILE_LRU || tracksOnlyModifications();
     }
 
     /// Whether only writes count as uses.
-    public boolean ignoresReads() {
+    public boolean tracksOnlyModifications() {
         return this == ALLKEYS_LRM || this == VOLATILE_LRM;
     }
 

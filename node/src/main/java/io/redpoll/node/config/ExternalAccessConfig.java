@@ -3,12 +3,13 @@ package io.redpoll.node.config;
 /// Settings for clients of a cluster that cannot reach the addresses by which its nodes know each other, because of
 /// NAT, a load balancer or a container network.
 ///
-/// @param port `cluster-external-port`: a second port for RESP, for these clients alone; 0 is none
-/// @param tlsPort `cluster-external-tls-port`: the same with TLS; 0 is none
+/// @param externalPort `cluster-external-port`: a second port for RESP, for these clients alone; 0 is none
+/// @param externalTlsPort `cluster-external-tls-port`: the same with TLS; 0 is none
 /// @param announceHost `cluster-announce-client-ip`: where these clients reach the node; empty for its usual host
 /// @param announcePort `cluster-announce-client-port`: 0 for the port that the node listens on
 /// @param announceTlsPort `cluster-announce-client-tls-port`: 0 for the port that the node listens on
-public record ExternalAccessConfig(int port, int tlsPort, String announceHost, int announcePort, int announceTlsPort) {
+public record ExternalAccessConfig(
+        int externalPort, int externalTlsPort, String announceHost, int announcePort, int announceTlsPort) {
     static final Settings ALL = new Settings();
     static final Setting<Integer> PORT =
             ALL.number("cluster-external-port", 0, 0, 65_535).immutableButAllowSameValue();
@@ -27,7 +28,7 @@ public record ExternalAccessConfig(int port, int tlsPort, String announceHost, i
     /// Whether external clients have a port of their own. If not, all clients get the addresses from
     /// `cluster-announce-client-…`, as in Valkey.
     public boolean hasExternalPort() {
-        return port != 0 || tlsPort != 0;
+        return externalPort != 0 || externalTlsPort != 0;
     }
 
     /// The settings as they are now.

@@ -4,36 +4,36 @@ import java.nio.file.Path;
 
 /// Settings of the journal and its append-only file; Redis's directives and defaults.
 ///
-/// @param isAppendOnly `appendonly`: whether there is a file at all
-/// @param directory `dir`: where `appendDirectoryName` lies
-/// @param appendDirectoryName `appenddirname`: the name of a directory, not a path
-/// @param appendFileName `appendfilename`: the prefix of the names of all its files
-/// @param fsync `appendfsync`
+/// @param isAofEnabled `appendonly`: whether there is a file at all
+/// @param dataDirectory `dir`: where `appendDirectoryName` lies
+/// @param aofDirectoryName `appenddirname`: the name of a directory, not a path
+/// @param aofFileName `appendfilename`: the prefix of the names of all its files
+/// @param fsyncPolicy `appendfsync`
 /// @param pausesFsyncOnRewrite `no-appendfsync-on-rewrite`
 /// @param rewriteGrowthPercent `auto-aof-rewrite-percentage`: growth over the size after the last rewrite; 0 for
 /// never
 /// @param rewriteBytesMin `auto-aof-rewrite-min-size`
-/// @param loadsTruncatedFile `aof-load-truncated`: whether an incomplete record at the end is cut off; otherwise the
+/// @param loadsTruncatedAof `aof-load-truncated`: whether an incomplete record at the end is cut off; otherwise the
 ///     node refuses to start
 /// @param verifyMode `aof-verify`: whether files are loaded that were edited
-/// @param writesTimestamps `aof-timestamp-enabled`: whether the file contains the time of its commands
-/// @param backlogBytes `repl-backlog-size`: how much is kept in memory for replicas that reconnect
+/// @param writesAofTimestamps `aof-timestamp-enabled`: whether the file contains the time of its commands
+/// @param replicationBacklogBytes `repl-backlog-size`: how much is kept in memory for replicas that reconnect
 /// @param replicaLagBytesMax `client-output-buffer-limit replica`, the hard limit: a replica further behind than
 ///     this loses its place and needs a full resynchronization; 0 for no limit
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record JournalConfig(
-        boolean isAppendOnly,
-        Path directory,
-        String appendDirectoryName,
-        String appendFileName,
-        Fsync fsync,
+        boolean isAofEnabled,
+        Path dataDirectory,
+        String aofDirectoryName,
+        String aofFileName,
+        Fsync fsyncPolicy,
         boolean pausesFsyncOnRewrite,
         int rewriteGrowthPercent,
         long rewriteBytesMin,
-        boolean loadsTruncatedFile,
+        boolean loadsTruncatedAof,
         Verify verifyMode,
-        boolean writesTimestamps,
-        long backlogBytes,
+        boolean writesAofTimestamps,
+        long replicationBacklogBytes,
         long replicaLagBytesMax) {
 
     /// When written bytes are flushed to disk.
@@ -55,9 +55,9 @@ public record JournalConfig(
     }
 
     public JournalConfig {
-        requirePlainFileName("appenddirname", appendDirectoryName);
-        requirePlainFileName("appendfilename", appendFileName);
-        if (rewriteGrowthPercent < 0 || rewriteBytesMin < 0 || backlogBytes < 0 || replicaLagBytesMax < 0) {
+        requirePlainFileName("appenddirname", aofDirectoryName);
+        requirePlainFileName("appendfilename", aofFileName);
+        if (rewriteGrowthPercent < 0 || rewriteBytesMin < 0 || replicationBacklogBytes < 0 || replicaLagBytesMax < 0) {
             throw new IllegalArgumentException("sizes of the append-only file must not be negative");
         }
     }
@@ -92,25 +92,25 @@ public record JournalConfig(
     }
 
     /// The same settings with another `dir`.
-    public JournalConfig withDirectory(Path other) {
+    public JournalConfig withDirectory(Path newDirectory) {
         return new JournalConfig(
-                isAppendOnly,
-                other,
-                appendDirectoryName,
-                appendFileName,
-                fsync,
+                isAofEnabled,
+                newDirectory,
+                aofDirectoryName,
+                aofFileName,
+                fsyncPolicy,
                 pausesFsyncOnRewrite,
                 rewriteGrowthPercent,
                 rewriteBytesMin,
-                loadsTruncatedFile,
+                loadsTruncatedAof,
                 verifyMode,
-                writesTimestamps,
-                backlogBytes,
+                writesAofTimestamps,
+                replicationBacklogBytes,
                 replicaLagBytesMax);
     }
 
     /// Where the files of the log are.
-    public Path appendDirectoryPath() {
-        return directory.resolve(appendDirectoryName);
+    public Path aofDirectoryPath() {
+        return dataDirectory.resolve(aofDirectoryName);
     }
 }

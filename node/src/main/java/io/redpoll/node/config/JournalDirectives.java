@@ -13,7 +13,7 @@ public final class JournalDirectives {
                     "dir",
                     SettingType.of(JournalDirectives::parseDirectory, Path::toString),
                     Path.of("").toAbsolutePath())
-            .protectedConfig();
+            .markProtected();
     static final Setting<Boolean> APPENDONLY = ALL.yesNo("appendonly", false);
     static final Setting<String> APPENDDIRNAME = ALL.add(
                     "appenddirname", fileNameType("appenddirname"), "appendonlydir")
@@ -50,9 +50,9 @@ public final class JournalDirectives {
                 config.get(AOF_TIMESTAMP_ENABLED),
                 config.get(REPL_BACKLOG_SIZE),
                 config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT)
-                        .replica()
+                        .replicaLimit()
                         .cappedBy(ProcessMemoryLimit.ofProcess())
-                        .hardBytes());
+                        .hardLimitBytes());
     }
 
     private static Path parseDirectory(String word) throws ConfigException {

@@ -17,13 +17,13 @@ public final class KeyspaceConfig {
     private final int databaseCount;
     private volatile long maxmemoryBytes;
     private volatile EvictionPolicy evictionPolicy = EvictionPolicy.NOEVICTION;
-    private volatile int evictionSamples = EVICTION_SAMPLES_DEFAULT;
+    private volatile int evictionSampleCount = EVICTION_SAMPLES_DEFAULT;
     private volatile int evictionTenacity = EVICTION_TENACITY_DEFAULT;
     private volatile int lfuLogFactor = LFU_LOG_FACTOR_DEFAULT;
     private volatile int lfuDecayMinutes = LFU_DECAY_MINUTES_DEFAULT;
-    private volatile DefragConfig defrag = DefragConfig.DEFAULT;
+    private volatile DefragConfig defragConfig = DefragConfig.DEFAULT;
     private volatile boolean isImportMode;
-    private volatile EncodingConfig encodings = EncodingConfig.DEFAULT;
+    private volatile EncodingConfig encodingLimits = EncodingConfig.DEFAULT;
 
     /// Redis's defaults: no limit, no eviction.
     public KeyspaceConfig() {
@@ -46,7 +46,7 @@ public final class KeyspaceConfig {
         return maxmemoryBytes;
     }
 
-    public KeyspaceConfig maxmemoryBytes(long bytes) {
+    public KeyspaceConfig setMaxmemoryBytes(long bytes) {
         if (bytes < 0) {
             throw new IllegalArgumentException("maxmemory must not be negative");
         }
@@ -58,21 +58,21 @@ public final class KeyspaceConfig {
         return evictionPolicy;
     }
 
-    public KeyspaceConfig evictionPolicy(EvictionPolicy policy) {
+    public KeyspaceConfig setEvictionPolicy(EvictionPolicy policy) {
         this.evictionPolicy = policy;
         return this;
     }
 
     /// How many random keys an eviction compares: more is closer to the true order and slower.
     public int samples() {
-        return evictionSamples;
+        return evictionSampleCount;
     }
 
-    public KeyspaceConfig evictionSamples(int samples) {
+    public KeyspaceConfig setEvictionSampleCount(int samples) {
         if (samples < 1 || samples > 64) {
             throw new IllegalArgumentException("maxmemory-samples must be from 1 to 64, not " + samples);
         }
-        this.evictionSamples = samples;
+        this.evictionSampleCount = samples;
         return this;
     }
 
@@ -82,7 +82,7 @@ public final class KeyspaceConfig {
         return evictionTenacity;
     }
 
-    public KeyspaceConfig evictionTenacity(int tenacity) {
+    public KeyspaceConfig setEvictionTenacity(int tenacity) {
         if (tenacity < 0 || tenacity > EVICTION_TENACITY_MAX) {
             throw new IllegalArgumentException("maxmemory-eviction-tenacity must be from 0 to 100, not " + tenacity);
         }
@@ -96,7 +96,7 @@ public final class KeyspaceConfig {
         return lfuLogFactor;
     }
 
-    public KeyspaceConfig lfuLogFactor(int factor) {
+    public KeyspaceConfig setLfuLogFactor(int factor) {
         this.lfuLogFactor = factor;
         return this;
     }
@@ -106,17 +106,17 @@ public final class KeyspaceConfig {
         return lfuDecayMinutes;
     }
 
-    public KeyspaceConfig lfuDecayMinutes(int minutes) {
+    public KeyspaceConfig setLfuDecayMinutes(int minutes) {
         this.lfuDecayMinutes = minutes;
         return this;
     }
 
-    public DefragConfig defrag() {
-        return defrag;
+    public DefragConfig defragConfig() {
+        return defragConfig;
     }
 
-    public KeyspaceConfig defrag(DefragConfig defrag) {
-        this.defrag = defrag;
+    public KeyspaceConfig setDefragConfig(DefragConfig defrag) {
+        this.defragConfig = defrag;
         return this;
     }
 
@@ -131,12 +131,12 @@ public final class KeyspaceConfig {
     }
 
     /// The current limits of compact encodings, as one immutable object: a caller may keep it during a command.
-    public EncodingConfig encodings() {
-        return encodings;
+    public EncodingConfig encodingLimits() {
+        return encodingLimits;
     }
 
-    public KeyspaceConfig encodings(EncodingConfig limits) {
-        this.encodings = limits;
+    public KeyspaceConfig setEncodingLimits(EncodingConfig limits) {
+        this.encodingLimits = limits;
         return this;
     }
 }

@@ -26,24 +26,24 @@ public final class KeyspaceDirectives {
     static final Setting<Long> ACTIVE_DEFRAG_IGNORE_BYTES =
             ALL.byteSize("active-defrag-ignore-bytes", DefragConfig.DEFAULT.wastedBytesMin(), 1, Long.MAX_VALUE);
     static final Setting<Integer> ACTIVE_DEFRAG_THRESHOLD_LOWER =
-            ALL.number("active-defrag-threshold-lower", DefragConfig.DEFAULT.lowerThresholdPercent(), 0, 1000);
+            ALL.number("active-defrag-threshold-lower", DefragConfig.DEFAULT.wasteLowerThresholdPercent(), 0, 1000);
     static final Setting<Integer> ACTIVE_DEFRAG_THRESHOLD_UPPER =
-            ALL.number("active-defrag-threshold-upper", DefragConfig.DEFAULT.upperThresholdPercent(), 0, 1000);
+            ALL.number("active-defrag-threshold-upper", DefragConfig.DEFAULT.wasteUpperThresholdPercent(), 0, 1000);
     static final Setting<Integer> ACTIVE_DEFRAG_CYCLE_MIN =
-            ALL.number("active-defrag-cycle-min", DefragConfig.DEFAULT.cycleMinPercent(), 1, 99);
+            ALL.number("active-defrag-cycle-min", DefragConfig.DEFAULT.cpuPercentMin(), 1, 99);
     static final Setting<Integer> ACTIVE_DEFRAG_CYCLE_MAX =
-            ALL.number("active-defrag-cycle-max", DefragConfig.DEFAULT.cycleMaxPercent(), 1, 99);
+            ALL.number("active-defrag-cycle-max", DefragConfig.DEFAULT.cpuPercentMax(), 1, 99);
 
     private record Values(
             long maxmemoryBytes,
             EvictionPolicy evictionPolicy,
-            int evictionSamples,
+            int evictionSampleCount,
             int evictionTenacity,
             int lfuLogFactor,
             int lfuDecayMinutes,
             boolean isImportMode,
-            DefragConfig defrag,
-            EncodingConfig encodings) {
+            DefragConfig defragConfig,
+            EncodingConfig encodingLimits) {
         static Values of(Config config) {
             return new Values(
                     config.get(MAXMEMORY),
@@ -63,16 +63,17 @@ public final class KeyspaceDirectives {
                     EncodingConfig.of(config));
         }
 
-        void applyTo(KeyspaceConfig keyspace) {
-            keyspace.maxmemoryBytes(maxmemoryBytes)
-                    .evictionPolicy(evictionPolicy)
-                    .evictionSamples(evictionSamples)
-                    .evictionTenacity(evictionTenacity)
-                    .lfuLogFactor(lfuLogFactor)
-                    .lfuDecayMinutes(lfuDecayMinutes)
+        void applyTo(KeyspaceConfig keyspaceConfig) {
+            keyspaceConfig
+                    .setMaxmemoryBytes(maxmemoryBytes)
+                    .setEvictionPolicy(evictionPolicy)
+                    .setEvictionSampleCount(evictionSampleCount)
+                    .setEvictionTenacity(evictionTenacity)
+                    .setLfuLogFactor(lfuLogFactor)
+                    .setLfuDecayMinutes(lfuDecayMinutes)
                     .setImportMode(isImportMode)
-                    .defrag(defrag)
-                    .encodings(encodings);
+                    .setDefragConfig(defragConfig)
+                    .setEncodingLimits(encodingLimits);
         }
     }
 
@@ -84,8 +85,8 @@ public final class KeyspaceDirectives {
 
     /// The current settings, which change when the directives do.
     public static KeyspaceConfig createLiveConfig(Config config) {
-        var keyspace = new KeyspaceConfig(config.get(DATABASES));
-        config.subscribe(Values::of, values -> values.applyTo(keyspace)).applyTo(keyspace);
-        return keyspace;
+        var keyspaceConfig = new KeyspaceConfig(config.get(DATABASES));
+        config.subscribe(Values::of, values -> values.applyTo(keyspaceConfig)).applyTo(keyspaceConfig);
+        return keyspaceConfig;
     }
 }

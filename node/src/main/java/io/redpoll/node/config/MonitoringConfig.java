@@ -9,22 +9,23 @@ import java.util.List;
 /// @param slowLogEntriesMax `slowlog-max-len`
 /// @param largeRequestThresholdBytes `commandlog-request-larger-than`: the same kind of threshold, for the size of the
 ///     request
-/// @param largeRequestEntriesMax `commandlog-large-request-max-len`
+/// @param largeRequestLogEntriesMax `commandlog-large-request-max-len`
 /// @param largeReplyThresholdBytes `commandlog-reply-larger-than`: the same kind of threshold, for the size of the
 ///     reply
-/// @param largeReplyEntriesMax `commandlog-large-reply-max-len`
-/// @param latencyThresholdMs `latency-monitor-threshold`: events that take at least this long are recorded; 0 for none
-/// @param tracksLatency `latency-tracking`: whether the time of each command is put into a histogram
+/// @param largeReplyLogEntriesMax `commandlog-large-reply-max-len`
+/// @param latencyMonitorThresholdMs `latency-monitor-threshold`: events that take at least this long are recorded; 0
+///     for none
+/// @param tracksCommandLatency `latency-tracking`: whether the time of each command is put into a histogram
 /// @param latencyPercentiles `latency-tracking-info-percentiles`: the percentiles that INFO shows
 public record MonitoringConfig(
         long slowLogThresholdUs,
         long slowLogEntriesMax,
         long largeRequestThresholdBytes,
-        long largeRequestEntriesMax,
+        long largeRequestLogEntriesMax,
         long largeReplyThresholdBytes,
-        long largeReplyEntriesMax,
-        long latencyThresholdMs,
-        boolean tracksLatency,
+        long largeReplyLogEntriesMax,
+        long latencyMonitorThresholdMs,
+        boolean tracksCommandLatency,
         List<Double> latencyPercentiles) {
     static final Settings ALL = new Settings();
     static final Setting<Long> SLOWLOG_LOG_SLOWER_THAN = ALL.longNumber(
@@ -66,20 +67,21 @@ public record MonitoringConfig(
 
     private static final class Percentiles implements SettingType<List<Double>> {
         /// INFO computes and prints each percentile for each command.
-        private static final int COUNT_MAX = 100;
+        private static final int PERCENTILES_MAX = 100;
 
         @Override
         public List<Double> parse(List<String> words) throws ConfigException {
-            if (words.size() > COUNT_MAX) {
-                throw new ConfigException("latency-tracking-info-percentiles takes " + COUNT_MAX + " values at most");
+            if (words.size() > PERCENTILES_MAX) {
+                throw new ConfigException(
+                        "latency-tracking-info-percentiles takes " + PERCENTILES_MAX + " values at most");
             }
-            var found = new ArrayList<Double>();
+            var percentiles = new ArrayList<Double>();
             for (var word : words) {
                 if (!word.isEmpty()) {
-                    found.add(parsePercentile(word));
+                    percentiles.add(parsePercentile(word));
                 }
             }
-            return List.copyOf(found);
+            return List.copyOf(percentiles);
         }
 
         private static double parsePercentile(String word) throws ConfigException {

@@ -42,10 +42,10 @@ public final class NodeDirectives {
         var lines = allLines.withOnlyLastLineOf(JournalDirectives.DIR.name());
         var config = Config.of(lines, settingGroups());
         try {
-            checkCombinations(config);
+            requireCompatibleDirectives(config);
         } catch (ConfigException e) {
-            var setting = Objects.requireNonNull(config.find(e.directive()));
-            throw lastLineNamed(lines, setting.namesWithAliases().keySet()).invalidLineError(e.reason());
+            var setting = Objects.requireNonNull(config.findSetting(e.directive()));
+            throw lastLineNamed(lines, setting.sliceByNameOrAlias().keySet()).invalidLineError(e.reason());
         }
         return config;
     }
@@ -77,37 +77,39 @@ public final class NodeDirectives {
     }
 
     /// Checks rules that concern more than one directive. A node that breaks them does not start.
-    private static void checkCombinations(Config config) throws ConfigException {
+    private static void requireCompatibleDirectives(Config config) throws ConfigException {
         if (config.get(ClusterConfig.CLUSTER_ENABLED)
                 && config.get(ReplicationConfig.REPLICAOF).isPresent()) {
             throw new ConfigException("replicaof", "replicaof directive not allowed in cluster mode");
         }
         StrictConfig.of(config).checkCombinations();
         int port = config.get(ServerConfig.PORT);
-        if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsDirectives.isUsedBetweenServers(config)) {
+        if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsDirectives.isTlsUsedBetweenServers(config)) {
             throw new ConfigException("port", "a node of a cluster needs port or tls-cluster yes");
         }
         requireDistinctPorts(config);
     }
 
     private static void requireDistinctPorts(Config config) throws ConfigException {
-        var settings = new ArrayList<>(List.of(ServerConfig.PORT, TlsDirectives.TLS_PORT, MetricsConfig.METRICS_PORT));
+        var portSettings =
+                new ArrayList<>(List.of(ServerConfig.PORT, TlsDirectives.TLS_PORT, MetricsConfig.METRICS_PORT));
         if (config.get(ClusterConfig.CLUSTER_ENABLED)) {
-            settings.addAll(List.of(ExternalAccessConfig.PORT, ExternalAccessConfig.TLS_PORT));
+            portSettings.addAll(List.of(ExternalAccessConfig.PORT, ExternalAccessConfig.TLS_PORT));
         }
-        var namesByPort = new HashMap<Integer, String>();
-        for (var setting : settings) {
+        var directiveByPort = new HashMap<Integer, String>();
+        for (var setting : portSettings) {
             int port = config.get(setting);
-            var other = namesByPort.put(port, setting.name());
-            if (port != 0 && other != null) {
-                throw new ConfigException(setting.name(), other + " and " + setting.name() + " are the same");
+            var directiveWithSamePort = directiveByPort.put(port, setting.name());
+            if (port != 0 && directiveWithSamePort != null) {
+                throw new ConfigException(
+                        setting.name(), directiveWithSamePort + " and " + setting.name() + " are the same");
             }
         }
     }
 
-    static ConfigLines.Line lastLineNamed(ConfigLines lines, Set<String> names) {
+    static ConfigLines.Line lastLineNamed(ConfigLines lines, Set<String> directiveNames) {
         return lines.lines().reversed().stream()
-                .filter(line -> names.contains(line.name()))
+                .filter(line -> directiveNames.contains(line.directiveName()))
                 .findFirst()
                 .orElseThrow();
     }

@@ -41,13 +41,13 @@ final class OtherDirectives {
     }
 
     private static void declareMemoryDirectives() {
-        ignoredNumber("active-defrag-cycle-us", 500, 0, 100_000);
-        ignoredNumber("active-defrag-max-scan-fields", 1000, 1, INT_MAX);
-        ignoredNumber("active-expire-effort", 1, 1, 10);
-        ignoredYesNo("activerehashing", true);
-        ignoredText("hash-seed", "").immutable();
-        ignoredYesNo("jemalloc-bg-thread", true);
-        ignoredYesNo("key-memory-histograms", false);
+        declareIgnoredNumber("active-defrag-cycle-us", 500, 0, 100_000);
+        declareIgnoredNumber("active-defrag-max-scan-fields", 1000, 1, INT_MAX);
+        declareIgnoredNumber("active-expire-effort", 1, 1, 10);
+        declareIgnoredYesNo("activerehashing", true);
+        declareIgnoredText("hash-seed", "").immutable();
+        declareIgnoredYesNo("jemalloc-bg-thread", true);
+        declareIgnoredYesNo("key-memory-histograms", false);
         // These slow down operations, so that Redis's tests can observe them.
         ALL.number("key-load-delay", 0, Integer.MIN_VALUE, INT_MAX)
                 .withoutEffect()
@@ -55,105 +55,106 @@ final class OtherDirectives {
         ALL.number("rdb-key-save-delay", 0, Integer.MIN_VALUE, INT_MAX)
                 .withoutEffect()
                 .hidden();
-        ignoredYesNo("lazyfree-lazy-eviction", false);
-        ignoredYesNo("lazyfree-lazy-expire", false);
-        ignoredYesNo("lazyfree-lazy-server-del", false);
-        ignoredYesNo("lazyfree-lazy-user-del", false);
-        ignoredYesNo("lazyfree-lazy-user-flush", false);
-        ignoredNumber("list-compress-depth", 0, 0, INT_MAX);
-        ignoredNumber("prefetch-batch-max-size", 16, 0, 128);
-        ignoredYesNo("vset-force-single-threaded-execution", false);
+        declareIgnoredYesNo("lazyfree-lazy-eviction", false);
+        declareIgnoredYesNo("lazyfree-lazy-expire", false);
+        declareIgnoredYesNo("lazyfree-lazy-server-del", false);
+        declareIgnoredYesNo("lazyfree-lazy-user-del", false);
+        declareIgnoredYesNo("lazyfree-lazy-user-flush", false);
+        declareIgnoredNumber("list-compress-depth", 0, 0, INT_MAX);
+        declareIgnoredNumber("prefetch-batch-max-size", 16, 0, 128);
+        declareIgnoredYesNo("vset-force-single-threaded-execution", false);
     }
 
     private static void declareSnapshotDirectives() {
-        ignoredYesNo("aof-disable-auto-gc", false);
-        ignoredBytes("aof-load-corrupt-tail-max-size", 0, 0);
-        ignoredYesNo("aof-rewrite-incremental-fsync", true);
-        ignoredNumber("loading-process-events-interval-bytes", 2 << 20, 1024, INT_MAX)
+        declareIgnoredYesNo("aof-disable-auto-gc", false);
+        declareIgnoredByteSize("aof-load-corrupt-tail-max-size", 0, 0);
+        declareIgnoredYesNo("aof-rewrite-incremental-fsync", true);
+        declareIgnoredNumber("loading-process-events-interval-bytes", 2 << 20, 1024, INT_MAX)
                 .hidden();
-        ignoredYesNo("rdb-del-sync-files", false);
-        ignoredYesNo("rdb-save-incremental-fsync", true);
-        ignoredChoice("rdb-version-check", "strict", "strict", "relaxed");
-        ignoredChoice("sanitize-dump-payload", "no", "no", "yes", "clients");
+        declareIgnoredYesNo("rdb-del-sync-files", false);
+        declareIgnoredYesNo("rdb-save-incremental-fsync", true);
+        declareIgnoredChoice("rdb-version-check", "strict", "strict", "relaxed");
+        declareIgnoredChoice("sanitize-dump-payload", "no", "no", "yes", "clients");
     }
 
     private static void declareReplicationDirectives() {
-        ignoredYesNo("dual-channel-replication-enabled", false);
-        ignoredYesNo("repl-disable-tcp-nodelay", false);
-        ignoredChoice("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb");
-        ignoredYesNo("repl-diskless-sync", true);
-        ignoredNumber("repl-diskless-sync-delay", 5, 0, INT_MAX);
-        ignoredNumber("repl-diskless-sync-max-replicas", 0, 0, INT_MAX);
-        ignoredYesNo("repl-mptcp", false).immutable();
-        ignoredYesNo("repl-rdb-channel", true).hidden();
-        ignoredBytes("replica-full-sync-buffer-limit", 0, 0);
-        ignoredYesNo("replica-ignore-disk-write-errors", false);
-        ignoredYesNo("replica-ignore-maxmemory", true).withAliases("slave-ignore-maxmemory");
-        ignoredYesNo("replica-read-only", true).withAliases("slave-read-only");
-        ignoredYesNo("replica-lazy-flush", false).withAliases("slave-lazy-flush");
-        ignoredChoice("propagation-error-behavior", "ignore", "ignore", "panic", "panic-on-replicas");
+        declareIgnoredYesNo("dual-channel-replication-enabled", false);
+        declareIgnoredYesNo("repl-disable-tcp-nodelay", false);
+        declareIgnoredChoice("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb");
+        declareIgnoredYesNo("repl-diskless-sync", true);
+        declareIgnoredNumber("repl-diskless-sync-delay", 5, 0, INT_MAX);
+        declareIgnoredNumber("repl-diskless-sync-max-replicas", 0, 0, INT_MAX);
+        declareIgnoredYesNo("repl-mptcp", false).immutable();
+        declareIgnoredYesNo("repl-rdb-channel", true).hidden();
+        declareIgnoredByteSize("replica-full-sync-buffer-limit", 0, 0);
+        declareIgnoredYesNo("replica-ignore-disk-write-errors", false);
+        declareIgnoredYesNo("replica-ignore-maxmemory", true).withAliases("slave-ignore-maxmemory");
+        declareIgnoredYesNo("replica-read-only", true).withAliases("slave-read-only");
+        declareIgnoredYesNo("replica-lazy-flush", false).withAliases("slave-lazy-flush");
+        declareIgnoredChoice("propagation-error-behavior", "ignore", "ignore", "panic", "panic-on-replicas");
     }
 
     private static void declareClusterDirectives() {
-        ignoredYesNo("cluster-allow-replica-migration", true);
-        ignoredText("cluster-announce-human-nodename", "");
-        ignoredNumber("cluster-blacklist-ttl", 60, 0, INT_MAX);
-        ignoredNumber("cluster-compatibility-sample-ratio", 0, 0, 100);
-        ignoredChoice("cluster-config-save-behavior", "sync", "sync", "best-effort");
+        declareIgnoredYesNo("cluster-allow-replica-migration", true);
+        declareIgnoredText("cluster-announce-human-nodename", "");
+        declareIgnoredNumber("cluster-blacklist-ttl", 60, 0, INT_MAX);
+        declareIgnoredNumber("cluster-compatibility-sample-ratio", 0, 0, 100);
+        declareIgnoredChoice("cluster-config-save-behavior", "sync", "sync", "best-effort");
         ALL.number("cluster-databases", 1, 1, INT_MAX)
                 .immutableButAllowSameValue()
                 .unsupported("a cluster has only one database");
-        ignoredBytes("cluster-link-sendbuf-limit", 0, 0);
-        ignoredNumber("cluster-manual-failover-timeout", 5000, 1, INT_MAX);
-        ignoredNumber("cluster-migration-barrier", 1, 0, INT_MAX);
-        ignoredBytes("cluster-slot-migration-handoff-max-lag-bytes", 1 << 20, 0);
+        declareIgnoredByteSize("cluster-link-sendbuf-limit", 0, 0);
+        declareIgnoredNumber("cluster-manual-failover-timeout", 5000, 1, INT_MAX);
+        declareIgnoredNumber("cluster-migration-barrier", 1, 0, INT_MAX);
+        declareIgnoredByteSize("cluster-slot-migration-handoff-max-lag-bytes", 1 << 20, 0);
         ALL.longNumber("cluster-slot-migration-log-max-len", 1000, 0, Long.MAX_VALUE)
                 .withoutEffect();
-        ignoredBytes("slot-migration-max-failover-repl-bytes", 0, -1);
+        declareIgnoredByteSize("slot-migration-max-failover-repl-bytes", 0, -1);
     }
 
     private static void declareProcessDirectives() {
-        ignoredYesNo("always-show-logo", false).immutable();
-        ignoredText("aof-rewrite-cpulist", "")
+        declareIgnoredYesNo("always-show-logo", false).immutable();
+        declareIgnoredText("aof-rewrite-cpulist", "")
                 .withAliases("aof_rewrite_cpulist")
                 .immutable();
-        ignoredText("bgsave-cpulist", "").withAliases("bgsave_cpulist").immutable();
-        ignoredText("bind-source-addr", "");
-        ignoredText("bio-cpulist", "").withAliases("bio_cpulist").immutable();
-        ignoredYesNo("crash-log-enabled", true);
-        ignoredYesNo("crash-memcheck-enabled", true);
-        ignoredText("debug-context", "").hidden();
-        ignoredYesNo("disable-thp", true).immutable();
-        ignoredYesNo("dynamic-hz", true);
-        ignoredChoice("enable-module-command", "no", "no", "yes", "local").immutable();
-        ignoredYesNo("extended-redis-compatibility", false);
-        ignoredYesNo("hide-user-data-from-log", false);
-        ignoredNumber("hz", 10, 0, INT_MAX);
-        ignoredText("ignore-warnings", "");
-        ignoredYesNo("io-threads-always-active", false).hidden();
-        ignoredYesNo("io-threads-do-reads", false).immutable();
-        ignoredText("locale-collate", "");
-        ignoredNumber("lookahead", 16, 1, INT_MAX);
-        ignoredYesNo("lua-enable-deprecated-api", false).immutable().hidden();
-        ignoredYesNo("lua-enable-insecure-api", false).immutable().hidden();
-        ignoredNumber("max-new-connections-per-cycle", 10, 1, 1000);
-        ignoredNumber("max-new-tls-connections-per-cycle", 1, 1, 1000);
-        ignoredYesNo("mptcp", false).immutable();
-        ignoredChoice("oom-score-adj", "no", "no", "yes", "relative", "absolute");
+        declareIgnoredText("bgsave-cpulist", "").withAliases("bgsave_cpulist").immutable();
+        declareIgnoredText("bind-source-addr", "");
+        declareIgnoredText("bio-cpulist", "").withAliases("bio_cpulist").immutable();
+        declareIgnoredYesNo("crash-log-enabled", true);
+        declareIgnoredYesNo("crash-memcheck-enabled", true);
+        declareIgnoredText("debug-context", "").hidden();
+        declareIgnoredYesNo("disable-thp", true).immutable();
+        declareIgnoredYesNo("dynamic-hz", true);
+        declareIgnoredChoice("enable-module-command", "no", "no", "yes", "local")
+                .immutable();
+        declareIgnoredYesNo("extended-redis-compatibility", false);
+        declareIgnoredYesNo("hide-user-data-from-log", false);
+        declareIgnoredNumber("hz", 10, 0, INT_MAX);
+        declareIgnoredText("ignore-warnings", "");
+        declareIgnoredYesNo("io-threads-always-active", false).hidden();
+        declareIgnoredYesNo("io-threads-do-reads", false).immutable();
+        declareIgnoredText("locale-collate", "");
+        declareIgnoredNumber("lookahead", 16, 1, INT_MAX);
+        declareIgnoredYesNo("lua-enable-deprecated-api", false).immutable().hidden();
+        declareIgnoredYesNo("lua-enable-insecure-api", false).immutable().hidden();
+        declareIgnoredNumber("max-new-connections-per-cycle", 10, 1, 1000);
+        declareIgnoredNumber("max-new-tls-connections-per-cycle", 1, 1, 1000);
+        declareIgnoredYesNo("mptcp", false).immutable();
+        declareIgnoredChoice("oom-score-adj", "no", "no", "yes", "relative", "absolute");
         ALL.add("oom-score-adj-values", oomScoreValuesType(), List.of("0", "200", "800"))
                 .withoutEffect();
-        ignoredText("proc-title-template", "{title} {listen-addr} {server-mode}");
-        ignoredText("rdma-bind", "").immutable();
-        ignoredNumber("rdma-completion-vector", -1, -1, INT_MAX).immutable();
+        declareIgnoredText("proc-title-template", "{title} {listen-addr} {server-mode}");
+        declareIgnoredText("rdma-bind", "").immutable();
+        declareIgnoredNumber("rdma-completion-vector", -1, -1, INT_MAX).immutable();
         ALL.number("rdma-port", 0, 0, 65_535)
                 .immutableButAllowSameValue()
                 .unsupported("RDMA is not supported: remove the line");
-        ignoredBytes("rdma-rx-size", 1 << 20, 1).immutable();
-        ignoredText("server-cpulist", "").withAliases("server_cpulist").immutable();
-        ignoredYesNo("set-proc-title", true).immutable();
-        ignoredNumber("socket-mark-id", 0, 0, INT_MAX);
+        declareIgnoredByteSize("rdma-rx-size", 1 << 20, 1).immutable();
+        declareIgnoredText("server-cpulist", "").withAliases("server_cpulist").immutable();
+        declareIgnoredYesNo("set-proc-title", true).immutable();
+        declareIgnoredNumber("socket-mark-id", 0, 0, INT_MAX);
         ALL.yesNo("syslog-enabled", false).immutable().unsupported("logging to syslog is not supported; use logfile");
-        ignoredChoice(
+        declareIgnoredChoice(
                         "syslog-facility",
                         "local0",
                         "user",
@@ -166,29 +167,29 @@ final class OtherDirectives {
                         "local6",
                         "local7")
                 .immutable();
-        ignoredText("syslog-ident", "redis").immutable();
-        ignoredNumber("tls-auto-reload-interval", 0, 0, INT_MAX);
-        ignoredYesNo("use-exit-on-panic", false).hidden();
+        declareIgnoredText("syslog-ident", "redis").immutable();
+        declareIgnoredNumber("tls-auto-reload-interval", 0, 0, INT_MAX);
+        declareIgnoredYesNo("use-exit-on-panic", false).hidden();
     }
 
-    private static Setting<Boolean> ignoredYesNo(String name, boolean initial) {
-        return ALL.yesNo(name, initial).withoutEffect();
+    private static Setting<Boolean> declareIgnoredYesNo(String name, boolean defaultValue) {
+        return ALL.yesNo(name, defaultValue).withoutEffect();
     }
 
-    private static Setting<Integer> ignoredNumber(String name, int initial, int min, int max) {
-        return ALL.number(name, initial, min, max).withoutEffect();
+    private static Setting<Integer> declareIgnoredNumber(String name, int defaultValue, int min, int max) {
+        return ALL.number(name, defaultValue, min, max).withoutEffect();
     }
 
-    private static Setting<Long> ignoredBytes(String name, long initial, long min) {
-        return ALL.byteSize(name, initial, min, Long.MAX_VALUE).withoutEffect();
+    private static Setting<Long> declareIgnoredByteSize(String name, long defaultValue, long min) {
+        return ALL.byteSize(name, defaultValue, min, Long.MAX_VALUE).withoutEffect();
     }
 
-    private static Setting<String> ignoredText(String name, String initial) {
-        return ALL.text(name, initial).withoutEffect();
+    private static Setting<String> declareIgnoredText(String name, String defaultValue) {
+        return ALL.text(name, defaultValue).withoutEffect();
     }
 
-    private static Setting<String> ignoredChoice(String name, String initial, String... choices) {
-        return ALL.choice(name, initial, choices).withoutEffect();
+    private static Setting<String> declareIgnoredChoice(String name, String defaultValue, String... choices) {
+        return ALL.choice(name, defaultValue, choices).withoutEffect();
     }
 
     private static SettingType<List<String>> oomScoreValuesType() {
@@ -199,7 +200,7 @@ final class OtherDirectives {
                     throw new ConfigException("wrong number of arguments");
                 }
                 for (var word : words) {
-                    if (!isBetween(word, -2000, 2000)) {
+                    if (!isIntegerInRange(word, -2000, 2000)) {
                         throw new ConfigException(
                                 "Invalid oom-score-adj-values, elements must be between -2000 and 2000.");
                     }
@@ -209,7 +210,7 @@ final class OtherDirectives {
         };
     }
 
-    private static boolean isBetween(String word, int min, int max) {
+    private static boolean isIntegerInRange(String word, int min, int max) {
         try {
             int value = Integer.parseInt(word);
             return value >= min && value <= max;

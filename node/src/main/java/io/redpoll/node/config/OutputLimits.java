@@ -5,25 +5,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// How much unsent output a connection may have before it is closed: `client-output-buffer-limit`.
-public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
+public record OutputLimits(Limit normalClientLimit, Limit replicaLimit, Limit subscriberLimit) {
     /// Redis's defaults.
     public static final OutputLimits DEFAULT = new OutputLimits(
             new Limit(0, 0, 0), new Limit(256L << 20, 64L << 20, 60), new Limit(32L << 20, 8L << 20, 60));
 
     /// The limits for one kind of connection; 0 means no limit.
     ///
-    /// @param hardBytes the connection is closed at once if its unsent output exceeds this
-    /// @param softBytes the connection is closed if its unsent output exceeds this for `softSeconds`
-    public record Limit(long hardBytes, long softBytes, int softSeconds) {
+    /// @param hardLimitBytes the connection is closed at once if its unsent output exceeds this
+    /// @param softLimitBytes the connection is closed if its unsent output exceeds this for `softSeconds`
+    public record Limit(long hardLimitBytes, long softLimitBytes, int softLimitSeconds) {
         /// Returns this limit, with the hard limit capped at the memory that the process has for buffers.
-        Limit cappedBy(ProcessMemoryLimit memory) {
-            long most = memory.bufferBytes();
-            boolean fits = most == 0 || (hardBytes > 0 && hardBytes <= most);
-            return fits ? this : new Limit(most, softBytes, softSeconds);
+        Limit cappedBy(ProcessMemoryLimit memoryLimit) {
+            long bufferBytesMax = memoryLimit.bufferBudgetBytes();
+            boolean fits = bufferBytesMax == 0 || (hardLimitBytes > 0 && hardLimitBytes <= bufferBytesMax);
+            return fits ? this : new Limit(bufferBytesMax, softLimitBytes, softLimitSeconds);
         }
 
         private String toConfigText() {
-            return hardBytes + " " + softBytes + " " + softSeconds;
+            return hardLimitBytes + " " + softLimitBytes + " " + softLimitSeconds;
         }
     }
 
@@ -35,21 +35,21 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
             }
 
             @Override
-            public OutputLimits applyLine(OutputLimits before, List<String> words, boolean isFirst)
+            public OutputLimits applyLine(OutputLimits previousLimits, List<String> words, boolean isFirstLine)
                     throws ConfigException {
-                return before.withParsedLimits(words);
+                return previousLimits.withParsedLimits(words);
             }
 
             @Override
-            public OutputLimits applyConfigSet(OutputLimits before, List<String> words) throws ConfigException {
-                return before.withParsedLimits(words);
+            public OutputLimits applyConfigSet(OutputLimits previousLimits, List<String> words) throws ConfigException {
+                return previousLimits.withParsedLimits(words);
             }
 
             @Override
             public String format(OutputLimits value) {
                 // As in Redis, which still says slave here.
-                return "normal " + value.normal.toConfigText() + " slave " + value.replica.toConfigText() + " pubsub "
-                        + value.pubsub.toConfigText();
+                return "normal " + value.normalClientLimit.toConfigText() + " slave "
+                        + value.replicaLimit.toConfigText() + " pubsub " + value.subscriberLimit.toConfigText();
             }
 
             @Override
@@ -60,17 +60,18 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
             @Override
             public List<String> configLines(OutputLimits value) {
                 var lines = new ArrayList<String>();
-                addLineIfNotDefault("normal", value.normal, DEFAULT.normal, lines);
-                addLineIfNotDefault("replica", value.replica, DEFAULT.replica, lines);
-                addLineIfNotDefault("pubsub", value.pubsub, DEFAULT.pubsub, lines);
+                addLineIfNotDefault("normal", value.normalClientLimit, DEFAULT.normalClientLimit, lines);
+                addLineIfNotDefault("replica", value.replicaLimit, DEFAULT.replicaLimit, lines);
+                addLineIfNotDefault("pubsub", value.subscriberLimit, DEFAULT.subscriberLimit, lines);
                 return lines;
             }
         };
     }
 
-    private static void addLineIfNotDefault(String clientClass, Limit limit, Limit defaultLimit, List<String> into) {
+    private static void addLineIfNotDefault(
+            String clientClass, Limit limit, Limit defaultLimit, List<String> configLines) {
         if (!limit.equals(defaultLimit)) {
-            into.add(clientClass + " " + limit.toConfigText());
+            configLines.add(clientClass + " " + limit.toConfigText());
         }
     }
 
@@ -78,11 +79,11 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
         if (words.isEmpty() || words.size() % 4 != 0) {
             throw new ConfigException("Wrong number of arguments in buffer limit configuration.");
         }
-        var changed = this;
+        var newLimits = this;
         for (int i = 0; i < words.size(); i += 4) {
-            changed = changed.withLimit(words.get(i), parseLimit(words.subList(i + 1, i + 4)));
+            newLimits = newLimits.withLimit(words.get(i), parseLimit(words.subList(i + 1, i + 4)));
         }
-        return changed;
+        return newLimits;
     }
 
     private static Limit parseLimit(List<String> words) throws ConfigException {
@@ -100,9 +101,9 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
 
     private OutputLimits withLimit(String clientClass, Limit limit) throws ConfigException {
         return switch (Ascii.toLowerCase(clientClass)) {
-            case "normal" -> new OutputLimits(limit, replica, pubsub);
-            case "replica", "slave" -> new OutputLimits(normal, limit, pubsub);
-            case "pubsub" -> new OutputLimits(normal, replica, limit);
+            case "normal" -> new OutputLimits(limit, replicaLimit, subscriberLimit);
+            case "replica", "slave" -> new OutputLimits(normalClientLimit, limit, subscriberLimit);
+            case "pubsub" -> new OutputLimits(normalClientLimit, replicaLimit, limit);
             default -> throw new ConfigException("Invalid client class specified in buffer limit configuration.");
         };
     }

@@ -14,8 +14,8 @@ import java.nio.file.Path;
 /// @param logFile `logfile`: empty for standard output
 /// @param pidFile `pidfile`: empty for none
 /// @param shutdownTimeoutSeconds `shutdown-timeout`: how long a shutdown waits for replicas
-/// @param sigtermFlags `shutdown-on-sigterm`: how SIGTERM ends the process
-/// @param sigintFlags `shutdown-on-sigint`: the same for SIGINT
+/// @param shutdownFlagsOnSigterm `shutdown-on-sigterm`: how SIGTERM ends the process
+/// @param shutdownFlagsOnSigint `shutdown-on-sigint`: the same for SIGINT
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record ProcessConfig(
         boolean isDaemon,
@@ -26,8 +26,8 @@ public record ProcessConfig(
         String logFile,
         String pidFile,
         int shutdownTimeoutSeconds,
-        ShutdownFlags sigtermFlags,
-        ShutdownFlags sigintFlags) {
+        ShutdownFlags shutdownFlagsOnSigterm,
+        ShutdownFlags shutdownFlagsOnSigint) {
     static final Settings ALL = new Settings();
     static final Setting<Boolean> DAEMONIZE = ALL.yesNo("daemonize", false).immutable();
     static final Setting<String> SUPERVISED =

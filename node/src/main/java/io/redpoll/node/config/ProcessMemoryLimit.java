@@ -8,8 +8,8 @@ import java.util.Optional;
 /// How much memory a container or a systemd unit lets this process use, and how much of that is left for data. If the
 /// process exceeds the limit, the kernel kills it, so `maxmemory` must be reached first.
 ///
-/// @param bytes 0 if there is no limit
-public record ProcessMemoryLimit(long bytes) {
+/// @param limitBytes 0 if there is no limit
+public record ProcessMemoryLimit(long limitBytes) {
     private static final long MIB = 1 << 20;
 
     /// The maximum size of the Java heap, as bin/launch sets it.
@@ -22,18 +22,18 @@ public record ProcessMemoryLimit(long bytes) {
     private static final long JIT_WARM_UP_BYTES = 16 * MIB;
 
     /// The share of the memory for connections, replication, and gaps between records.
-    private static final int BUFFERS_PERCENT = 15;
+    private static final int BUFFER_PERCENT_OF_LIMIT = 15;
 
-    private static final int DATA_PERCENT_MIN = 10;
+    private static final int DATA_PERCENT_OF_LIMIT_MIN = 10;
 
     /// With a lower limit, the program itself may need more than its share.
-    private static final long RECOMMENDED_BYTES_MIN = 256 * MIB;
+    private static final long RECOMMENDED_LIMIT_BYTES_MIN = 256 * MIB;
 
     /// The memory for the JVM and for buffers that a process without a container has, however small `maxmemory` is.
-    private static final long DERIVED_OVERHEAD_BYTES_MIN = 1024 * MIB;
+    private static final long DERIVED_LIMIT_HEADROOM_BYTES = 1024 * MIB;
 
     /// A larger `maxmemory` is more than any machine has, so nothing is derived from it.
-    private static final long MAXMEMORY_BYTES_MAX = 1L << 50;
+    private static final long PLAUSIBLE_MAXMEMORY_BYTES_MAX = 1L << 50;
 
     /// The limit that bin/launch found.
     public static ProcessMemoryLimit ofProcess() {
@@ -41,11 +41,11 @@ public record ProcessMemoryLimit(long bytes) {
     }
 
     /// Like [#ofProcess()]; without a limit, all memory of the machine.
-    public static ProcessMemoryLimit ofMachine() {
-        var process = ofProcess();
-        return process.bytes > 0
+    public static ProcessMemoryLimit ofProcessOrMachine() {
+        var processLimit = ofProcess();
+        return processLimit.limitBytes > 0
                         || !(ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system)
-                ? process
+                ? processLimit
                 : new ProcessMemoryLimit(system.getTotalMemorySize());
     }
 
@@ -53,37 +53,37 @@ public record ProcessMemoryLimit(long bytes) {
     ///
     /// @param dataBytes replaces `maxmemory` if it is larger, as on a replica or after `maxmemory` was lowered
     public long effectiveLimitBytes(long maxmemoryBytes, long dataBytes) {
-        return bytes > 0 || maxmemoryBytes == 0 || maxmemoryBytes > MAXMEMORY_BYTES_MAX
-                ? bytes
-                : 2 * Math.max(maxmemoryBytes, dataBytes) + DERIVED_OVERHEAD_BYTES_MIN;
+        return limitBytes > 0 || maxmemoryBytes == 0 || maxmemoryBytes > PLAUSIBLE_MAXMEMORY_BYTES_MAX
+                ? limitBytes
+                : 2 * Math.max(maxmemoryBytes, dataBytes) + DERIVED_LIMIT_HEADROOM_BYTES;
     }
 
     /// The default of `maxmemory`; 0 if there is no limit.
     public long defaultMaxmemoryBytes() {
-        long heap = Math.min(HEAP_BYTES_MAX, bytes / 4);
-        long left = bytes - heap - JVM_OVERHEAD_BYTES - bufferBytes();
-        return Math.max(left, bytes * DATA_PERCENT_MIN / 100);
+        long heapBytes = Math.min(HEAP_BYTES_MAX, limitBytes / 4);
+        long remainingBytes = limitBytes - heapBytes - JVM_OVERHEAD_BYTES - bufferBudgetBytes();
+        return Math.max(remainingBytes, limitBytes * DATA_PERCENT_OF_LIMIT_MIN / 100);
     }
 
     /// The most memory that data may use between commands, whatever `maxmemory` says: half of
-    /// [#borrowableBufferBytes()] more than its default.
+    /// [#bufferBytesUsableForData()] more than its default.
     public long dataBytesMax() {
-        return bytes == 0 ? Long.MAX_VALUE : defaultMaxmemoryBytes() + borrowableBufferBytes() / 2;
+        return limitBytes == 0 ? Long.MAX_VALUE : defaultMaxmemoryBytes() + bufferBytesUsableForData() / 2;
     }
 
     /// Like [#dataBytesMax()], in the middle of a command. A replica with the same limit has room for that much.
     public long dataBytesMaxWithinCommand() {
-        return bytes == 0 ? Long.MAX_VALUE : dataBytesMax() + borrowableBufferBytes() / 4;
+        return limitBytes == 0 ? Long.MAX_VALUE : dataBytesMax() + bufferBytesUsableForData() / 4;
     }
 
     /// The part of the memory for buffers from which the data may borrow.
-    private long borrowableBufferBytes() {
-        return Math.max(bufferBytes() / 2, bufferBytes() - JIT_WARM_UP_BYTES);
+    private long bufferBytesUsableForData() {
+        return Math.max(bufferBudgetBytes() / 2, bufferBudgetBytes() - JIT_WARM_UP_BYTES);
     }
 
     /// The memory for buffers outside the heap; 0 if there is no limit.
-    public long bufferBytes() {
-        return bytes * BUFFERS_PERCENT / 100;
+    public long bufferBudgetBytes() {
+        return limitBytes * BUFFER_PERCENT_OF_LIMIT / 100;
     }
 
     /// The limit for one kind of buffer.
@@ -91,7 +91,7 @@ public record ProcessMemoryLimit(long bytes) {
     /// @param bytesMax the limit to use if there is enough memory
     /// @param bufferCount how many such buffers must fit into the memory for buffers
     public long singleBufferBytesMax(long bytesMax, int bufferCount) {
-        return bytes == 0 ? bytesMax : Math.min(bytesMax, bufferBytes() / bufferCount);
+        return limitBytes == 0 ? bytesMax : Math.min(bytesMax, bufferBudgetBytes() / bufferCount);
     }
 
     /// A warning for the operator if the process is full before `maxmemory` is reached, or if the limit
@@ -99,22 +99,24 @@ public record ProcessMemoryLimit(long bytes) {
     ///
     /// @param maxmemoryBytes as configured; 0 if there is none
     public Optional<String> configurationWarning(long maxmemoryBytes) {
-        if (bytes == 0) {
+        if (limitBytes == 0) {
             return Optional.empty();
         }
         if (maxmemoryBytes > 0 && maxmemoryBytes <= defaultMaxmemoryBytes()) {
-            return bytes >= RECOMMENDED_BYTES_MIN
+            return limitBytes >= RECOMMENDED_LIMIT_BYTES_MIN
                     ? Optional.empty()
                     : Optional.of(
                             "Of the %d MiB that this process may use, only %d MiB are left for data. Raise its memory limit to at least %d MiB"
                                     .formatted(
-                                            bytes / MIB, defaultMaxmemoryBytes() / MIB, RECOMMENDED_BYTES_MIN / MIB));
+                                            limitBytes / MIB,
+                                            defaultMaxmemoryBytes() / MIB,
+                                            RECOMMENDED_LIMIT_BYTES_MIN / MIB));
         }
         return Optional.of(
                 "maxmemory is %s, but of the %d MiB that this process may use, %d MiB are left for data: it may evict keys or refuse writes from there on. Lower maxmemory, or raise the limit"
                         .formatted(
                                 maxmemoryBytes == 0 ? "0 (no limit)" : maxmemoryBytes / MIB + " MiB",
-                                bytes / MIB,
+                                limitBytes / MIB,
                                 defaultMaxmemoryBytes() / MIB));
     }
 }

@@ -2,9 +2,9 @@ package io.redpoll.node.config;
 
 /// Settings of keyspace notifications and client-side caching.
 ///
-/// @param keyspaceEvents `notify-keyspace-events`
+/// @param notifiedEventClasses `notify-keyspace-events`
 /// @param trackedKeysMax `tracking-table-max-keys`: keys remembered for client-side caching; 0 for no limit
-public record PubSubConfig(EventClasses keyspaceEvents, long trackedKeysMax) {
+public record PubSubConfig(EventClasses notifiedEventClasses, long trackedKeysMax) {
     static final Settings ALL = new Settings();
     static final Setting<EventClasses> NOTIFY_KEYSPACE_EVENTS =
             ALL.add("notify-keyspace-events", EventClasses.settingType(), EventClasses.NONE);

@@ -37,13 +37,13 @@ public enum RdbVersion {
 
     private final String configValue;
     private final String magicString;
-    private final int number;
+    private final int formatVersionNumber;
     private final FieldTimes fieldExpiryFormat;
 
-    RdbVersion(String configValue, String magicString, int number, FieldTimes fieldExpiryFormat) {
+    RdbVersion(String configValue, String magicString, int formatVersionNumber, FieldTimes fieldExpiryFormat) {
         this.configValue = configValue;
         this.magicString = magicString;
-        this.number = number;
+        this.formatVersionNumber = formatVersionNumber;
         this.fieldExpiryFormat = fieldExpiryFormat;
     }
 
@@ -66,8 +66,8 @@ public enum RdbVersion {
     }
 
     /// The number of the format.
-    public int number() {
-        return number;
+    public int formatVersionNumber() {
+        return formatVersionNumber;
     }
 
     public FieldTimes fieldExpiryFormat() {
@@ -75,12 +75,12 @@ public enum RdbVersion {
     }
 
     /// Whether streams contain the ids of idempotent producers, as of Redis 8.6.
-    public boolean storesProducerIds() {
+    public boolean storesStreamProducerIds() {
         return this == AUTO || this == REDIS_8_6;
     }
 
     /// Whether streams store when each consumer was last active, as of Redis 7.2.
     public boolean storesConsumerActiveTime() {
-        return number > REDIS_7_0.number;
+        return formatVersionNumber > REDIS_7_0.formatVersionNumber;
     }
 }

@@ -26,7 +26,7 @@ public record RebalanceConfig(Mode mode, boolean isSlotStatsEnabled) {
     }
 
     /// Whether the cost of commands is counted for each slot.
-    public boolean needsSlotCosts() {
+    public boolean needsPerSlotCounters() {
         return isSlotStatsEnabled || mode != Mode.OFF;
     }
 }

@@ -8,9 +8,9 @@ import java.util.Map;
 
 /// The commands that `rename-command` renames or disables.
 ///
-/// @param newNames maps each original name, in lower case, to its new name, in the order of the lines; an empty new
-///     name disables the command
-public record RenamedCommands(Map<String, String> newNames) {
+/// @param newNameByOriginalName maps each original name, in lower case, to its new name, in the order of the lines; an
+///     empty new name disables the command
+public record RenamedCommands(Map<String, String> newNameByOriginalName) {
     static final Settings ALL = new Settings();
     static final Setting<RenamedCommands> RENAME_COMMAND = ALL.add(
                     "rename-command", new Type(), new RenamedCommands(Map.of()))
@@ -32,11 +32,11 @@ public record RenamedCommands(Map<String, String> newNames) {
         }
 
         @Override
-        public RenamedCommands applyLine(RenamedCommands before, List<String> words, boolean isFirst)
+        public RenamedCommands applyLine(RenamedCommands previousRenames, List<String> words, boolean isFirstLine)
                 throws ConfigException {
-            var all = new LinkedHashMap<>(before.newNames);
-            all.putAll(parse(words).newNames);
-            return new RenamedCommands(all);
+            var mergedNames = new LinkedHashMap<>(previousRenames.newNameByOriginalName);
+            mergedNames.putAll(parse(words).newNameByOriginalName);
+            return new RenamedCommands(mergedNames);
         }
 
         @Override
@@ -52,7 +52,7 @@ public record RenamedCommands(Map<String, String> newNames) {
         @Override
         public List<String> configLines(RenamedCommands value) {
             var lines = new ArrayList<String>();
-            value.newNames.forEach((name, newName) ->
+            value.newNameByOriginalName.forEach((name, newName) ->
                     lines.add(ConfigWords.quoteIfNeeded(name) + " " + ConfigWords.quoteIfNeeded(newName)));
             return lines;
         }

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 
 /// Settings of masters and replicas.
 ///
-/// @param master `replicaof`: the master to follow; empty for none
+/// @param masterAddress `replicaof`: the master to follow; empty for none
 /// @param masterUser `masteruser`: empty for the default user
 /// @param masterPassword `masterauth`: empty for none
 /// @param replicaPriority `replica-priority`: the replica with the lowest value is promoted first; 0 means never
@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /// @param isReplicaAnnounced `replica-announced`: whether sentinels tell clients about this replica
 /// @param announceHost `replica-announce-ip`: empty to use the address of the connection
 /// @param announcePort `replica-announce-port`: 0 to use the node's own port
-/// @param timeoutSeconds `repl-timeout`: a link without data for this long counts as broken
+/// @param replicationTimeoutSeconds `repl-timeout`: a link without data for this long counts as broken
 /// @param pingPeriodSeconds `repl-ping-replica-period`
 /// @param replicasToWriteMin `min-replicas-to-write`: with fewer good replicas, writes are refused; 0 disables the
 ///     rule
@@ -26,10 +26,10 @@ import java.util.function.Supplier;
 ///     time
 /// @param backlogBytes `repl-backlog-size`: how much of the stream is kept for Redis replicas that reconnect
 /// @param backlogTtlSeconds `repl-backlog-ttl`: how long the backlog is kept with no replica connected; 0 means forever
-/// @param outputLimit `client-output-buffer-limit replica`
+/// @param replicaOutputLimit `client-output-buffer-limit replica`
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record ReplicationConfig(
-        Optional<HostAndPort> master,
+        Optional<HostAndPort> masterAddress,
         String masterUser,
         String masterPassword,
         int replicaPriority,
@@ -39,13 +39,13 @@ public record ReplicationConfig(
         boolean isReplicaAnnounced,
         String announceHost,
         int announcePort,
-        int timeoutSeconds,
+        int replicationTimeoutSeconds,
         int pingPeriodSeconds,
         int replicasToWriteMin,
         int replicaLagSecondsMax,
         long backlogBytes,
         int backlogTtlSeconds,
-        OutputLimits.Limit outputLimit) {
+        OutputLimits.Limit replicaOutputLimit) {
     /// What a replica without sentinels does if its master has lost data.
     public enum OnDataLoss {
         /// Saves its data to a file of its own, and then takes the master's.
@@ -86,7 +86,7 @@ public record ReplicationConfig(
                 config.get(REPLICAOF),
                 config.get(MASTERUSER),
                 config.get(MASTERAUTH),
-                effectivePriority(config),
+                effectiveReplicaPriority(config),
                 config.get(ClusterConfig.CLUSTER_REPLICA_VALIDITY_FACTOR),
                 config.get(REPLICA_SERVE_STALE_DATA),
                 config.get(REPLICA_ON_MASTER_DATA_LOSS),
@@ -99,13 +99,15 @@ public record ReplicationConfig(
                 config.get(MIN_REPLICAS_MAX_LAG),
                 config.get(JournalDirectives.REPL_BACKLOG_SIZE),
                 config.get(REPL_BACKLOG_TTL),
-                config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT).replica().cappedBy(ProcessMemoryLimit.ofProcess()));
+                config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT)
+                        .replicaLimit()
+                        .cappedBy(ProcessMemoryLimit.ofProcess()));
     }
 
-    private static int effectivePriority(Config config) {
-        boolean isExcluded =
+    private static int effectiveReplicaPriority(Config config) {
+        boolean isExcludedFromFailover =
                 config.get(ClusterConfig.CLUSTER_ENABLED) && config.get(ClusterConfig.CLUSTER_REPLICA_NO_FAILOVER);
-        return isExcluded ? 0 : config.get(REPLICA_PRIORITY);
+        return isExcludedFromFailover ? 0 : config.get(REPLICA_PRIORITY);
     }
 
     /// Stores the present master, for CONFIG GET and CONFIG REWRITE. May wait for a rewrite, and thus for the disk.
@@ -125,6 +127,6 @@ public record ReplicationConfig(
     /// Omits the password.
     @Override
     public String toString() {
-        return "ReplicationConfig[master=" + master + ", priority=" + replicaPriority + "]";
+        return "ReplicationConfig[master=" + masterAddress + ", priority=" + replicaPriority + "]";
     }
 }

@@ -18,7 +18,7 @@ public record SentinelDirectives(Config config, Path directory, List<String> ign
     private static final List<String> DEFAULT_LINES =
             List.of("port " + DEFAULT_PORT, "protected-mode no", "busy-poll-microseconds 0");
 
-    private static final List<Settings> SETTING_GROUPS = List.of(
+    private static final List<Settings> SENTINEL_SETTING_GROUPS = List.of(
             ProcessConfig.ALL,
             ServerConfig.ALL,
             TlsDirectives.ALL,
@@ -26,13 +26,13 @@ public record SentinelDirectives(Config config, Path directory, List<String> ign
             MetricsConfig.ALL,
             RenamedCommands.ALL);
 
-    private static final Set<Setting<?>> EXTRA_SETTINGS = Set.of(
+    private static final Set<Setting<?>> SETTINGS_FROM_OTHER_GROUPS = Set.of(
             SecurityConfig.REQUIREPASS,
             SecurityConfig.SECOND_PASSWORD,
             ClusterConfig.CLUSTER_SECRET,
             ClusterConfig.SECOND_CLUSTER_SECRET);
 
-    private static final Set<Setting<?>> EXCLUDED_SETTINGS = Set.of(
+    private static final Set<Setting<?>> NODE_ONLY_SETTINGS = Set.of(
             ProcessConfig.SHUTDOWN_TIMEOUT,
             ProcessConfig.SHUTDOWN_ON_SIGTERM,
             ProcessConfig.SHUTDOWN_ON_SIGINT,
@@ -43,35 +43,35 @@ public record SentinelDirectives(Config config, Path directory, List<String> ign
     ///
     /// @throws ConfigFileException if a line is wrong
     public static SentinelDirectives read(ConfigLines lines) throws ConfigFileException {
-        var areas = NodeDirectives.settingGroups();
-        var declared = Config.defaults(areas);
-        var used = new ArrayList<ConfigLines.Line>();
+        var settingGroups = NodeDirectives.settingGroups();
+        var defaultConfig = Config.defaults(settingGroups);
+        var usedLines = new ArrayList<ConfigLines.Line>();
         DEFAULT_LINES.forEach(
-                text -> used.add(new ConfigLines.Line("the defaults", text, List.of(text.split(" ", -1)))));
-        var withoutEffect = new ArrayList<String>();
+                text -> usedLines.add(new ConfigLines.Line("the defaults", text, List.of(text.split(" ", -1)))));
+        var ignoredDirectives = new ArrayList<String>();
         var directory = Path.of("").toAbsolutePath();
         for (var line : lines.lines()) {
-            var setting = declared.find(line.name());
-            if (line.name().equals(JournalDirectives.DIR.name())) {
+            var setting = defaultConfig.findSetting(line.directiveName());
+            if (line.directiveName().equals(JournalDirectives.DIR.name())) {
                 directory = parseDirectory(line);
             } else if (setting != null && !appliesToSentinel(setting)) {
-                withoutEffect.add(line.name());
-            } else if (!line.name().equals("sentinel")) {
-                used.add(line);
+                ignoredDirectives.add(line.directiveName());
+            } else if (!line.directiveName().equals("sentinel")) {
+                usedLines.add(line);
             }
         }
-        var all = new ConfigLines(lines.file(), used);
-        var config = Config.of(all, areas);
+        var sentinelLines = new ConfigLines(lines.mainFile(), usedLines);
+        var config = Config.of(sentinelLines, settingGroups);
         config.setWithoutNotifying(JournalDirectives.DIR, directory);
-        checkCombinations(config, all);
-        withoutEffect.addAll(config.ignoredDirectives());
-        return new SentinelDirectives(config, directory, List.copyOf(withoutEffect));
+        requireCompatibleDirectives(config, sentinelLines);
+        ignoredDirectives.addAll(config.ignoredDirectives());
+        return new SentinelDirectives(config, directory, List.copyOf(ignoredDirectives));
     }
 
     private static boolean appliesToSentinel(Setting<?> setting) {
-        return EXTRA_SETTINGS.contains(setting)
-                || (!EXCLUDED_SETTINGS.contains(setting)
-                        && SETTING_GROUPS.stream()
+        return SETTINGS_FROM_OTHER_GROUPS.contains(setting)
+                || (!NODE_ONLY_SETTINGS.contains(setting)
+                        && SENTINEL_SETTING_GROUPS.stream()
                                 .anyMatch(area -> area.declaredSettings().contains(setting)));
     }
 
@@ -86,7 +86,7 @@ public record SentinelDirectives(Config config, Path directory, List<String> ign
         }
     }
 
-    private static void checkCombinations(Config config, ConfigLines lines) throws ConfigFileException {
+    private static void requireCompatibleDirectives(Config config, ConfigLines lines) throws ConfigFileException {
         int port = config.get(ServerConfig.PORT);
         if (port == config.get(TlsDirectives.TLS_PORT)) {
             throw NodeDirectives.lastLineNamed(lines, Set.of("port", "tls-port"))

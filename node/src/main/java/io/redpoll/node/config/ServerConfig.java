@@ -13,19 +13,19 @@ import java.util.List;
 /// @param bindAddresses `bind`: the addresses to listen on; a leading hyphen makes an address optional, and `*` means
 ///     all
 /// @param isProtectedMode `protected-mode`: without a password and without `bind`, only loopback is served
-/// @param ioThreads `io-threads`: the number of event loops; by default the number of cores minus one, because the
+/// @param ioThreadCount `io-threads`: the number of event loops; by default the number of cores minus one, because the
 ///     kernel's network code, the journal and replication need CPU time as well
 /// @param busyPollUs `busy-poll-microseconds`; 0 disables polling
 /// @param tcpBacklog `tcp-backlog`
 /// @param tcpKeepaliveSeconds `tcp-keepalive`; 0 disables it
 /// @param idleTimeoutSeconds `timeout`: a connection is closed after being idle for this long; 0 means never
 /// @param clientsMax `maxclients`
-/// @param bulkBytesMax `proto-max-bulk-len`: at most [Slice#VALUE_BYTES_MAX], which is 1 GiB
+/// @param bulkStringBytesMax `proto-max-bulk-len`: at most [Slice#VALUE_BYTES_MAX], which is 1 GiB
 /// @param queryBufferBytesMax `client-query-buffer-limit`
 /// @param outputLimits `client-output-buffer-limit`
 /// @param clientMemoryLimit `maxmemory-clients`: above this limit, the clients that use the most memory are
 ///     disconnected
-/// @param unixSocket `unixsocket`: the path of a Unix socket to listen on as well; empty for none
+/// @param unixSocketPath `unixsocket`: the path of a Unix socket to listen on as well; empty for none
 /// @param unixSocketPermissions `unixsocketperm`: the socket's permissions; 0 for the system default
 /// @param unixSocketGroup `unixsocketgroup`: the group that owns the socket; empty for the group of the process
 @SuppressWarnings("InvalidParam") // the similar words are directives
@@ -36,28 +36,28 @@ public record ServerConfig(
 
         List<String> bindAddresses,
         boolean isProtectedMode,
-        int ioThreads,
+        int ioThreadCount,
         int busyPollUs,
         int tcpBacklog,
         int tcpKeepaliveSeconds,
         int idleTimeoutSeconds,
         int clientsMax,
-        long bulkBytesMax,
+        long bulkStringBytesMax,
         long queryBufferBytesMax,
         OutputLimits outputLimits,
         ClientMemory clientMemoryLimit,
-        String unixSocket,
+        String unixSocketPath,
         int unixSocketPermissions,
         String unixSocketGroup) {
     private static final int PORT_MAX = 65_535;
 
-    private static final List<String> ALL_ADDRESSES = List.of("*", "-::*");
+    private static final List<String> DEFAULT_BIND_ADDRESSES = List.of("*", "-::*");
 
     static final Settings ALL = new Settings();
     static final Setting<Dialect> DIALECT =
             ALL.choice("dialect", Dialect.class, Dialect.COMMON).immutableButAllowSameValue();
     static final Setting<Integer> PORT = ALL.number("port", 6379, 0, PORT_MAX);
-    static final Setting<List<String>> BIND = ALL.wordList("bind", ALL_ADDRESSES.toArray(new String[0]));
+    static final Setting<List<String>> BIND = ALL.wordList("bind", DEFAULT_BIND_ADDRESSES.toArray(new String[0]));
     static final Setting<Boolean> PROTECTED_MODE = ALL.yesNo("protected-mode", true);
     static final Setting<Integer> IO_THREADS = ALL.number(
                     "io-threads", Math.clamp(Cores.USABLE_CORE_COUNT - 1, 1, 128), 1, 128)
@@ -88,7 +88,7 @@ public record ServerConfig(
 
     /// Whether `bind` has its default: every address.
     public boolean hasDefaultBind() {
-        return bindAddresses.equals(ALL_ADDRESSES);
+        return bindAddresses.equals(DEFAULT_BIND_ADDRESSES);
     }
 
     /// Lowers `maxclients` to the number of clients that the process can handle.
@@ -128,7 +128,7 @@ public record ServerConfig(
     static int peerPort(Config config) {
         int port = config.get(PORT);
         int tlsPort = config.get(TlsDirectives.TLS_PORT);
-        return port == 0 || (tlsPort != 0 && TlsDirectives.isUsedBetweenServers(config)) ? tlsPort : port;
+        return port == 0 || (tlsPort != 0 && TlsDirectives.isTlsUsedBetweenServers(config)) ? tlsPort : port;
     }
 
     private static SettingType<Integer> permissionsType() {

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 /// that it belongs to. [Config#get(Setting)] returns its present value.
 public final class Setting<T> {
     private final String name;
-    private final SettingType<T> type;
+    private final SettingType<T> valueType;
     private final T defaultValue;
-    private final Map<String, Slice> namesWithAliases = new TreeMap<>();
+    private final Map<String, Slice> sliceByNameOrAlias = new TreeMap<>();
     private boolean isImmutable;
     private BiPredicate<T, String> isProtectedChange = (_, _) -> false;
-    private String protectionError = "can't set protected config";
+    private String protectedChangeError = "can't set protected config";
     private boolean allowsSettingSameValue;
     private boolean hasNoEffect;
     private boolean isHidden;
@@ -26,11 +26,11 @@ public final class Setting<T> {
     private boolean isIncludedInRewrite = true;
     private @Nullable String unsupportedReason;
 
-    Setting(String name, SettingType<T> type, T defaultValue) {
+    Setting(String name, SettingType<T> valueType, T defaultValue) {
         this.name = name;
-        this.type = type;
+        this.valueType = valueType;
         this.defaultValue = defaultValue;
-        namesWithAliases.put(name, Slice.of(name));
+        sliceByNameOrAlias.put(name, Slice.of(name));
     }
 
     // The following methods complete a declaration.
@@ -51,25 +51,25 @@ public final class Setting<T> {
     }
 
     /// Lets the directive change at run time only if `enable-protected-configs` allows it.
-    Setting<T> protectedConfig() {
+    Setting<T> markProtected() {
         isProtectedChange = (_, _) -> true;
         return this;
     }
 
-    /// Like [#protectedConfig()], except for the present value and for values that match.
+    /// Like [#markProtected()], except for the present value and for values that match.
     ///
-    /// @param refusal the error for other values
-    Setting<T> protectedUnlessMatches(Pattern harmless, String refusal) {
-        isProtectedChange = (present, value) ->
-                !value.equals(format(present)) && !harmless.matcher(value).matches();
-        protectionError = refusal;
+    /// @param errorMessage the error for other values
+    Setting<T> protectedUnlessMatches(Pattern unprotectedValues, String errorMessage) {
+        isProtectedChange = (present, value) -> !value.equals(format(present))
+                && !unprotectedValues.matcher(value).matches();
+        protectedChangeError = errorMessage;
         return this;
     }
 
     /// Adds a name from an older version of Redis, or from Valkey, that works as well.
     Setting<T> withAliases(String... aliases) {
-        for (var former : aliases) {
-            namesWithAliases.put(former, Slice.of(former));
+        for (var alias : aliases) {
+            sliceByNameOrAlias.put(alias, Slice.of(alias));
         }
         return this;
     }
@@ -155,31 +155,31 @@ public final class Setting<T> {
 
     /// Why CONFIG SET needs `enable-protected-configs` for this value; null if it does not.
     @Nullable
-    String protectionError(T present, String value) {
-        return isProtectedChange.test(present, value) ? protectionError : null;
+    String errorIfProtectedChange(T currentValue, String value) {
+        return isProtectedChange.test(currentValue, value) ? protectedChangeError : null;
     }
 
     /// All names of the directive, each mapped to the same name as bytes.
-    Map<String, Slice> namesWithAliases() {
-        return namesWithAliases;
+    Map<String, Slice> sliceByNameOrAlias() {
+        return sliceByNameOrAlias;
     }
 
     /// Returns the value that results from applying one line of a configuration file to the previous value.
-    T valueAfterLine(T before, List<String> words, boolean isFirst) throws ConfigException {
-        if (words.isEmpty() || (!type.takesMultipleWords() && words.size() != 1)) {
+    T valueAfterLine(T previousValue, List<String> words, boolean isFirstLine) throws ConfigException {
+        if (words.isEmpty() || (!valueType.takesMultipleWords() && words.size() != 1)) {
             throw new ConfigException("wrong number of arguments");
         }
         // As in Redis, a single quoted word may contain all arguments: --replicaof "127.0.0.1 6379" (config.c,
         // MULTI_ARG_CONFIG).
-        boolean inOne = type.takesMultipleWords() && words.size() == 1;
-        var each = inOne ? List.of(words.getFirst().split(" ", -1)) : words;
-        return requireSupported(type.applyLine(before, each, isFirst));
+        boolean areWordsInOneArgument = valueType.takesMultipleWords() && words.size() == 1;
+        var splitWords = areWordsInOneArgument ? List.of(words.getFirst().split(" ", -1)) : words;
+        return requireSupported(valueType.applyLine(previousValue, splitWords, isFirstLine));
     }
 
     /// Returns the value that results from applying CONFIG SET to the previous value.
-    T valueAfterConfigSet(T before, String value) throws ConfigException {
-        var words = type.takesMultipleWords() ? List.of(value.split(" ", -1)) : List.of(value);
-        return requireSupported(type.applyConfigSet(before, words));
+    T valueAfterConfigSet(T previousValue, String value) throws ConfigException {
+        var words = valueType.takesMultipleWords() ? List.of(value.split(" ", -1)) : List.of(value);
+        return requireSupported(valueType.applyConfigSet(previousValue, words));
     }
 
     private T requireSupported(T value) throws ConfigException {
@@ -190,12 +190,12 @@ public final class Setting<T> {
     }
 
     String format(T value) {
-        return type.format(value);
+        return valueType.format(value);
     }
 
     /// The lines that set the value in a configuration file.
     List<String> configLines(T value) {
-        return type.configLines(value).stream()
+        return valueType.configLines(value).stream()
                 .map(arguments -> name + " " + arguments)
                 .toList();
     }

@@ -23,13 +23,13 @@ interface SettingType<T> {
 
     /// Returns the value that results from applying one more line of the same directive.
     ///
-    /// @param isFirst whether no line has set the directive yet, so that `before` is the default
-    default T applyLine(T before, List<String> words, boolean isFirst) throws ConfigException {
+    /// @param isFirstLine whether no line has set the directive yet, so that `previousValue` is the default
+    default T applyLine(T previousValue, List<String> words, boolean isFirstLine) throws ConfigException {
         return parse(words);
     }
 
     /// Returns the value that results from applying CONFIG SET to the previous value.
-    default T applyConfigSet(T before, List<String> words) throws ConfigException {
+    default T applyConfigSet(T previousValue, List<String> words) throws ConfigException {
         return parse(words);
     }
 
@@ -130,8 +130,8 @@ interface SettingType<T> {
     }
 
     /// The constants of an enum, spelled in lower case with hyphens.
-    static <E extends Enum<E>> SettingType<E> choice(Class<E> type) {
-        var constants = Objects.requireNonNull(type.getEnumConstants());
+    static <E extends Enum<E>> SettingType<E> choice(Class<E> enumClass) {
+        var constants = Objects.requireNonNull(enumClass.getEnumConstants());
         return of(
                 word -> {
                     for (var constant : constants) {
@@ -191,24 +191,26 @@ interface SettingType<T> {
 
     /// Numbers of bytes with units.
     final class Memory {
-        private static final String[] UNITS = {"b", "k", "kb", "m", "mb", "g", "gb"};
+        private static final String[] UNIT_SUFFIXES = {"b", "k", "kb", "m", "mb", "g", "gb"};
         private static final long[] BYTES_PER_UNIT = {1, 1000, 1 << 10, 1_000_000, 1 << 20, 1_000_000_000, 1 << 30};
 
         private Memory() {}
 
         static long parse(String word) throws ConfigException {
-            int end = 0;
-            while (end < word.length() && word.charAt(end) >= '0' && word.charAt(end) <= '9') {
-                end++;
+            int digitsEndOffset = 0;
+            while (digitsEndOffset < word.length()
+                    && word.charAt(digitsEndOffset) >= '0'
+                    && word.charAt(digitsEndOffset) <= '9') {
+                digitsEndOffset++;
             }
-            var unit = Ascii.toLowerCase(word.substring(end));
+            var unit = Ascii.toLowerCase(word.substring(digitsEndOffset));
             try {
-                long number = Long.parseLong(word.substring(0, end));
+                long number = Long.parseLong(word.substring(0, digitsEndOffset));
                 if (unit.isEmpty()) {
                     return number;
                 }
-                for (int i = 0; i < UNITS.length; i++) {
-                    if (UNITS[i].equals(unit)) {
+                for (int i = 0; i < UNIT_SUFFIXES.length; i++) {
+                    if (UNIT_SUFFIXES[i].equals(unit)) {
                         return Math.multiplyExact(number, BYTES_PER_UNIT[i]);
                     }
                 }
@@ -220,9 +222,9 @@ interface SettingType<T> {
 
         /// Formats a number of bytes with the largest unit that needs no fraction.
         static String formatWithUnit(long bytes) {
-            for (int i = UNITS.length - 1; i > 0; i -= 2) {
+            for (int i = UNIT_SUFFIXES.length - 1; i > 0; i -= 2) {
                 if (bytes != 0 && bytes % BYTES_PER_UNIT[i] == 0) {
-                    return bytes / BYTES_PER_UNIT[i] + UNITS[i];
+                    return bytes / BYTES_PER_UNIT[i] + UNIT_SUFFIXES[i];
                 }
             }
             return Long.toString(bytes);

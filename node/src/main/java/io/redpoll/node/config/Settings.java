@@ -14,7 +14,7 @@ import java.util.Optional;
 /// Complete once the class that declares them is initialized; read by [Config].
 public final class Settings {
     private final List<Setting<?>> declaredSettings = new ArrayList<>();
-    private final List<String> ignoredNames = new ArrayList<>();
+    private final List<String> ignoredDirectivePatterns = new ArrayList<>();
 
     /// All directives, in the order of declaration.
     public List<Setting<?>> declaredSettings() {
@@ -25,12 +25,12 @@ public final class Settings {
     ///
     /// @param names the names of the directives; a trailing `*` matches any suffix
     void ignoreInFiles(String... names) {
-        Collections.addAll(ignoredNames, names);
+        Collections.addAll(ignoredDirectivePatterns, names);
     }
 
     /// Whether a directive is [skipped][#ignoreInFiles(String...)].
     boolean isIgnoredInFiles(String name) {
-        return ignoredNames.stream()
+        return ignoredDirectivePatterns.stream()
                 .anyMatch(known -> known.endsWith("*")
                         ? name.startsWith(known.substring(0, known.length() - 1))
                         : name.equals(known));
@@ -67,8 +67,8 @@ public final class Settings {
     }
 
     /// One of an enum's constants.
-    public <E extends Enum<E>> Setting<E> choice(String name, Class<E> type, E defaultValue) {
-        return add(name, SettingType.choice(type), defaultValue);
+    public <E extends Enum<E>> Setting<E> choice(String name, Class<E> enumClass, E defaultValue) {
+        return add(name, SettingType.choice(enumClass), defaultValue);
     }
 
     /// One of several words.

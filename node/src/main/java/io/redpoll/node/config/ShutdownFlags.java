@@ -5,11 +5,11 @@ import java.util.List;
 
 /// How a signal ends the process: the options of `shutdown-on-sigterm`, which are the same as those of SHUTDOWN.
 ///
-/// @param save saves the data as an RDB file, even if the directive `save` is empty
-/// @param noSave does not save the data, even if `save` is not empty
-/// @param now does not wait for replicas
-/// @param force ends the process even if something failed
-public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean force) {
+/// @param forcesSave saves the data as an RDB file, even if the directive `save` is empty
+/// @param skipsSave does not save the data, even if `save` is not empty
+/// @param skipsReplicaWait does not wait for replicas
+/// @param ignoresErrors ends the process even if something failed
+public record ShutdownFlags(boolean forcesSave, boolean skipsSave, boolean skipsReplicaWait, boolean ignoresErrors) {
     static final ShutdownFlags DEFAULT = new ShutdownFlags(false, false, false, false);
 
     private static final List<String> FLAG_NAMES = List.of("default", "save", "nosave", "now", "force");
@@ -34,25 +34,28 @@ public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean f
     }
 
     private static ShutdownFlags parseFlags(List<String> words) throws ConfigException {
-        var found = words.stream().map(word -> Ascii.toLowerCase(word)).toList();
-        if (!FLAG_NAMES.containsAll(found)) {
+        var flagNames = words.stream().map(word -> Ascii.toLowerCase(word)).toList();
+        if (!FLAG_NAMES.containsAll(flagNames)) {
             throw SettingType.invalidChoiceError(FLAG_NAMES);
         }
-        if (found.contains("save") && found.contains("nosave")) {
+        if (flagNames.contains("save") && flagNames.contains("nosave")) {
             throw new ConfigException("argument(s) must not be both save and nosave");
         }
         return new ShutdownFlags(
-                found.contains("save"), found.contains("nosave"), found.contains("now"), found.contains("force"));
+                flagNames.contains("save"),
+                flagNames.contains("nosave"),
+                flagNames.contains("now"),
+                flagNames.contains("force"));
     }
 
     /// As CONFIG GET shows it.
     @Override
     public String toString() {
         var words = new StringBuilder();
-        appendIfSet(words, save, "save");
-        appendIfSet(words, noSave, "nosave");
-        appendIfSet(words, now, "now");
-        appendIfSet(words, force, "force");
+        appendIfSet(words, forcesSave, "save");
+        appendIfSet(words, skipsSave, "nosave");
+        appendIfSet(words, skipsReplicaWait, "now");
+        appendIfSet(words, ignoresErrors, "force");
         return words.isEmpty() ? "default" : words.toString();
     }
 

@@ -7,29 +7,29 @@ import java.util.List;
 /// Settings of the snapshots that are kept as RDB files.
 ///
 /// @param directory `dir`
-/// @param fileName `dbfilename`
+/// @param rdbFileName `dbfilename`
 /// @param savePoints `save`: when a snapshot is made automatically
-/// @param compresses `rdbcompression`
+/// @param usesCompression `rdbcompression`
 /// @param usesChecksums `rdbchecksum`: whether files end with a checksum, which is verified when a file is loaded
 /// @param usesRdbPreamble `aof-use-rdb-preamble`: whether a rewritten append-only file begins with an RDB file
 /// @param rdbVersion `rdb-version`: the format for other servers
-/// @param stopsWritesOnError `stop-writes-on-bgsave-error`: whether writes are refused if the last snapshot failed
+/// @param stopsWritesOnSaveError `stop-writes-on-bgsave-error`: whether writes are refused if the last snapshot failed
 public record SnapshotConfig(
         Path directory,
-        String fileName,
+        String rdbFileName,
         List<Point> savePoints,
-        boolean compresses,
+        boolean usesCompression,
         boolean usesChecksums,
         boolean usesRdbPreamble,
         RdbVersion rdbVersion,
-        boolean stopsWritesOnError) {
+        boolean stopsWritesOnSaveError) {
     /// A snapshot is due after this many seconds and this many changes since the previous snapshot.
-    public record Point(int seconds, int changes) {}
+    public record Point(int elapsedSecondsMin, int changeCountMin) {}
 
     static final Settings ALL = new Settings();
     static final Setting<String> DBFILENAME = ALL.add(
                     "dbfilename", JournalDirectives.fileNameType("dbfilename"), "dump.rdb")
-            .protectedConfig();
+            .markProtected();
     static final Setting<List<Point>> SAVE =
             ALL.add("save", new Points(), List.of(new Point(3600, 1), new Point(300, 100), new Point(60, 10_000)));
     static final Setting<Boolean> RDBCOMPRESSION = ALL.yesNo("rdbcompression", true);
@@ -55,14 +55,14 @@ public record SnapshotConfig(
                 config.get(STOP_WRITES_ON_BGSAVE_ERROR));
     }
 
-    public Path path() {
-        return directory.resolve(fileName);
+    public Path rdbPath() {
+        return directory.resolve(rdbFileName);
     }
 
     /// Pairs of seconds and changes. Several lines add up; an empty one clears the list.
     private static final class Points implements SettingType<List<Point>> {
         /// The limit for CONFIG SET. Each point is a line that CONFIG REWRITE parses on the heap.
-        private static final int POINTS_MAX = 100;
+        private static final int SAVE_POINTS_MAX = 100;
 
         @Override
         public List<Point> parse(List<String> words) throws ConfigException {
@@ -106,19 +106,20 @@ public record SnapshotConfig(
         }
 
         @Override
-        public List<Point> applyLine(List<Point> before, List<String> words, boolean isFirst) throws ConfigException {
-            var more = parse(words);
-            if (isFirst || more.isEmpty()) {
-                return more;
+        public List<Point> applyLine(List<Point> previousPoints, List<String> words, boolean isFirstLine)
+                throws ConfigException {
+            var newPoints = parse(words);
+            if (isFirstLine || newPoints.isEmpty()) {
+                return newPoints;
             }
-            var all = new ArrayList<>(before);
-            all.addAll(more);
-            return List.copyOf(all);
+            var allPoints = new ArrayList<>(previousPoints);
+            allPoints.addAll(newPoints);
+            return List.copyOf(allPoints);
         }
 
         @Override
-        public List<Point> applyConfigSet(List<Point> before, List<String> words) throws ConfigException {
-            if (words.size() > 2 * Math.max(POINTS_MAX, before.size())) {
+        public List<Point> applyConfigSet(List<Point> previousPoints, List<String> words) throws ConfigException {
+            if (words.size() > 2 * Math.max(SAVE_POINTS_MAX, previousPoints.size())) {
                 throw invalidSaveError();
             }
             return parse(words);
@@ -134,7 +135,7 @@ public record SnapshotConfig(
                 return List.of(textIfEmpty);
             }
             return value.stream()
-                    .map(point -> point.seconds() + " " + point.changes())
+                    .map(point -> point.elapsedSecondsMin() + " " + point.changeCountMin())
                     .toList();
         }
     }

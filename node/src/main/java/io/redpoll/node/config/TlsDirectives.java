@@ -24,18 +24,18 @@ public final class TlsDirectives {
 
     static final Settings ALL = new Settings();
     static final Setting<Integer> TLS_PORT = ALL.number("tls-port", 0, 0, 65_535);
-    static final Setting<String> TLS_CERT_FILE = declarePemFile("tls-cert-file");
-    static final Setting<String> TLS_KEY_FILE = declarePemFile("tls-key-file");
+    static final Setting<String> TLS_CERT_FILE = declarePemFileSetting("tls-cert-file");
+    static final Setting<String> TLS_KEY_FILE = declarePemFileSetting("tls-key-file");
     static final Setting<String> TLS_KEY_FILE_PASS = ALL.text("tls-key-file-pass", "");
-    static final Setting<String> TLS_CLIENT_CERT_FILE = declarePemFile("tls-client-cert-file");
-    static final Setting<String> TLS_CLIENT_KEY_FILE = declarePemFile("tls-client-key-file");
+    static final Setting<String> TLS_CLIENT_CERT_FILE = declarePemFileSetting("tls-client-cert-file");
+    static final Setting<String> TLS_CLIENT_KEY_FILE = declarePemFileSetting("tls-client-key-file");
     static final Setting<String> TLS_CLIENT_KEY_FILE_PASS = ALL.text("tls-client-key-file-pass", "");
-    static final Setting<String> TLS_CA_CERT_FILE = declarePemFile("tls-ca-cert-file");
+    static final Setting<String> TLS_CA_CERT_FILE = declarePemFileSetting("tls-ca-cert-file");
     static final Setting<String> TLS_CA_CERT_DIR = ALL.add("tls-ca-cert-dir", pathType(), "");
     static final Setting<Clients> TLS_AUTH_CLIENTS = ALL.choice("tls-auth-clients", Clients.class, Clients.YES);
     static final Setting<ClientName> TLS_AUTH_CLIENTS_USER =
             ALL.choice("tls-auth-clients-user", ClientName.class, ClientName.OFF);
-    static final Setting<String> TLS_PROTOCOLS = ALL.add("tls-protocols", versionsType(), "");
+    static final Setting<String> TLS_PROTOCOLS = ALL.add("tls-protocols", protocolVersionsType(), "");
     static final Setting<String> TLS_CIPHERS = ALL.text("tls-ciphers", "");
     static final Setting<String> TLS_CIPHERSUITES = ALL.text("tls-ciphersuites", "");
     static final Setting<Boolean> TLS_PREFER_SERVER_CIPHERS = ALL.yesNo("tls-prefer-server-ciphers", false);
@@ -74,14 +74,14 @@ public final class TlsDirectives {
                 ProcessConfig.resolveAgainst(directory, config.get(TLS_CA_CERT_DIR)),
                 config.get(TLS_AUTH_CLIENTS),
                 config.get(TLS_AUTH_CLIENTS_USER),
-                parseVersions(config.get(TLS_PROTOCOLS)),
+                parseProtocolVersions(config.get(TLS_PROTOCOLS)),
                 config.get(TLS_CIPHERS),
                 config.get(TLS_CIPHERSUITES),
                 config.get(TLS_PREFER_SERVER_CIPHERS),
                 config.get(TLS_SESSION_CACHING),
                 config.get(TLS_SESSION_CACHE_SIZE),
                 config.get(TLS_SESSION_CACHE_TIMEOUT),
-                isUsedBetweenServers(config));
+                isTlsUsedBetweenServers(config));
     }
 
     /// Reads these settings for a process that lacks a node's other directives, such as a sentinel.
@@ -90,10 +90,10 @@ public final class TlsDirectives {
     /// @param directory the value of `dir`
     /// @throws ConfigFileException at the first invalid line
     public static TlsConfig read(ConfigLines lines, Path directory) throws ConfigFileException {
-        var ours = lines.lines().stream()
-                .filter(line -> isTlsDirective(line.name()))
+        var tlsLines = lines.lines().stream()
+                .filter(line -> isTlsDirective(line.directiveName()))
                 .toList();
-        return of(Config.of(new ConfigLines(lines.file(), ours), ALL), directory);
+        return of(Config.of(new ConfigLines(lines.mainFile(), tlsLines), ALL), directory);
     }
 
     /// Configures TLS, and again after each change of these directives.
@@ -110,9 +110,9 @@ public final class TlsDirectives {
     }
 
     /// Refuses a CONFIG REWRITE if the next start would combine settings or files that do not work together.
-    public static void requireValidAfterRestart(Config next, TlsContext tls) throws ConfigException {
+    public static void requireValidAfterRestart(Config proposedConfig, TlsContext tls) throws ConfigException {
         try {
-            tls.validate(of(next));
+            tls.validate(of(proposedConfig));
         } catch (TlsException e) {
             throw ConfigRewrite.wouldNotStartError(String.valueOf(e.getMessage()));
         }
@@ -132,26 +132,26 @@ public final class TlsDirectives {
         return name.startsWith("tls-");
     }
 
-    static boolean isUsedBetweenServers(Config config) {
+    static boolean isTlsUsedBetweenServers(Config config) {
         return config.get(TLS_REPLICATION) || config.get(TLS_CLUSTER);
     }
 
-    private static List<String> parseVersions(String words) {
+    private static List<String> parseProtocolVersions(String words) {
         if (words.isBlank()) {
             return DEFAULT_PROTOCOL_VERSIONS;
         }
-        var wanted = List.of(Ascii.toLowerCase(words.trim()).split(" +", -1));
+        var requestedVersions = List.of(Ascii.toLowerCase(words.trim()).split(" +", -1));
         return PROTOCOL_VERSIONS.stream()
-                .filter(version -> wanted.contains(Ascii.toLowerCase(version)))
+                .filter(version -> requestedVersions.contains(Ascii.toLowerCase(version)))
                 .toList();
     }
 
     /// Clients and peers control the content of some files that this process writes, but not their names. A
     /// forged key in such a file could take any time and memory to parse.
-    private static Setting<String> declarePemFile(String name) {
-        var refusal = "Unable to update TLS configuration. " + name
+    private static Setting<String> declarePemFileSetting(String directiveName) {
+        var refusalMessage = "Unable to update TLS configuration. " + directiveName
                 + " must end in .pem, .crt or .key, unless enable-protected-configs is on";
-        return ALL.add(name, pathType(), "").protectedUnlessMatches(PEM_PATH_PATTERN, refusal);
+        return ALL.add(directiveName, pathType(), "").protectedUnlessMatches(PEM_PATH_PATTERN, refusalMessage);
     }
 
     private static SettingType<String> pathType() {
@@ -167,7 +167,7 @@ public final class TlsDirectives {
                 word -> word);
     }
 
-    private static SettingType<String> versionsType() {
+    private static SettingType<String> protocolVersionsType() {
         return SettingType.of(
                 words -> {
                     for (var word : words.trim().split(" +", -1)) {

@@ -80,7 +80,7 @@ public final class Admission {
         if (writes || command.name.equals("ping")) {
             var refused = checkWriteRestrictions(state.restrictions(), writes);
             if (refused == CommandException.CLUSTER_READ_ONLY
-                    && !state.clusterDownConfig().allowsReads()) {
+                    && !state.clusterDownConfig().allowsReadsWhenDown()) {
                 return CommandException.CLUSTER_DOWN;
             }
             if (refused != null) {

@@ -49,7 +49,7 @@ public final class CommandLogs {
 
     public void configure(MonitoringConfig settings) {
         limits = Limits.of(settings);
-        latencyEvents.setThresholdMs(settings.latencyThresholdMs());
+        latencyEvents.setThresholdMs(settings.latencyMonitorThresholdMs());
     }
 
     /// Writes an administrative command that has run to the audit log.
@@ -90,13 +90,13 @@ public final class CommandLogs {
                     saturatedMultiply(unlimitedIfNegative(settings.slowLogThresholdUs()), 1000),
                     unlimitedIfNegative(settings.largeRequestThresholdBytes()),
                     unlimitedIfNegative(settings.largeReplyThresholdBytes()),
-                    settings.latencyThresholdMs() == 0
+                    settings.latencyMonitorThresholdMs() == 0
                             ? Long.MAX_VALUE
-                            : saturatedMultiply(settings.latencyThresholdMs(), 1_000_000),
-                    settings.tracksLatency(),
+                            : saturatedMultiply(settings.latencyMonitorThresholdMs(), 1_000_000),
+                    settings.tracksCommandLatency(),
                     settings.slowLogEntriesMax(),
-                    settings.largeRequestEntriesMax(),
-                    settings.largeReplyEntriesMax());
+                    settings.largeRequestLogEntriesMax(),
+                    settings.largeReplyLogEntriesMax());
         }
 
         private static long unlimitedIfNegative(long limit) {

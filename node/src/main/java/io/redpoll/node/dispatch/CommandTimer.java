@@ -162,7 +162,7 @@ final class CommandTimer {
 
     /// Called when a blocked command has replied, on the event loop of its client.
     void countUnblocked(Command command) {
-        counters.clearIfReset();
+        counters.clearIfStatsWereReset();
         counters.commandCounters.recordCall(command.id(), 0, false);
     }
 
@@ -173,7 +173,7 @@ final class CommandTimer {
     /// @param session the client's session, which differs from the session of the call
     /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
     void recordDeferredCallLatency(Command command, Call call, Session session, long tookNs) {
-        counters.clearIfReset();
+        counters.clearIfStatsWereReset();
         counters.commandCounters.recordDurationOnly(command.id(), tookNs, limits.tracksLatency());
         if (tookNs >= limits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
             logs.addEntry(logs.slowLog, call, session, tookNs / 1000, limits.slowLogEntriesMax());
@@ -187,13 +187,13 @@ final class CommandTimer {
 
     /// Called when a blocked command ends with an error.
     void countFailure(Command command) {
-        counters.clearIfReset();
+        counters.clearIfStatsWereReset();
         counters.commandCounters.countFailedCall(command.id());
     }
 
     /// Called when a command was refused before it ran.
     void countRejection(Command command) {
-        counters.clearIfReset();
+        counters.clearIfStatsWereReset();
         if (command.id() >= 0) {
             counters.commandCounters.countRejectedCall(command.id());
         }
@@ -234,7 +234,7 @@ final class CommandTimer {
         long each = count == 1 ? took : took / count;
         boolean track =
                 limits.tracksLatency() && (last == null || !last.session().isWaiting());
-        counters.clearIfReset();
+        counters.clearIfStatsWereReset();
         counters.processedCommands += count;
         boolean isBlocked = last != null && last.session().currentWait() instanceof KeyWait;
         for (int i = 0; i < count; i++) {

@@ -23,9 +23,9 @@ public final class DiskBackPressure {
         this.pauses = pauses;
     }
 
-    /// Called when [FileProgress#isCongested()] has changed.
+    /// Called when [FileProgress#isLaggingTooFar()] has changed.
     public synchronized void onCongestionChanged() {
-        boolean isBehind = journal.file().isCongested();
+        boolean isBehind = journal.file().isLaggingTooFar();
         if (isBehind == state.hasRestriction(ServingState.AOF_LAGGING)) {
             return;
         }

@@ -214,7 +214,7 @@ final class Execution implements KeyChangeListener {
             session.replyDependencies().noteDataRead(state.masterGeneration());
         }
         if (command.isRead) {
-            counters.clearIfReset();
+            counters.clearIfStatsWereReset();
             counters.keyspaceHits += access.hits();
             counters.keyspaceMisses += access.misses();
             if (session.tracksReadKeys() && command.group() != Group.SCRIPTING) {

@@ -155,7 +155,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                 long beganNs = monotonicClock.nowNs();
                 keyspace.runExpireCycle(access, clock.nowMs(), this::mayRemoveKeys);
                 long tookNs = monotonicClock.nowNs() - beganNs;
-                counters.expiryDurationNs.add(tookNs);
+                counters.expiryCycleTotalNs.add(tookNs);
                 latencyEvents.recordIfSlow("expire-cycle", tookNs);
                 evictIfOverLimit(access);
                 notifier.invalidator().endBatch();

@@ -34,7 +34,7 @@ final class MemoryBackPressure {
                     || MemoryCeiling.PROCESS.unreservedRoomBytes() < 0
                     || evictionLimit.isFarExceeded();
         }
-        shortageDurationMs = SHORTAGE_TIMER.updateAndMeasureMs(isMemoryShort, nowMs);
+        shortageDurationMs = SHORTAGE_TIMER.updateAndGetShortageMs(isMemoryShort, nowMs);
     }
 
     boolean isMemoryShort() {

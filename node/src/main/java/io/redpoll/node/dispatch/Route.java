@@ -137,7 +137,7 @@ final class Route {
             return null;
         }
         var config = state.clusterDownConfig();
-        if (command.has(Flag.PUBSUB) ? !config.allowsShardChannels() : !config.allowsReads()) {
+        if (command.has(Flag.PUBSUB) ? !config.allowsShardChannelsWhenDown() : !config.allowsReadsWhenDown()) {
             return CommandException.CLUSTER_DOWN;
         }
         return isUncovered && command.isWrite ? CommandException.CLUSTER_READ_ONLY : null;
@@ -283,7 +283,7 @@ final class Route {
         var now = state.slotMap();
         return command.name.startsWith("function|")
                 && now.shardOfNode(now.ownNodeId()) == null
-                && journal.epochs().epoch() == 0;
+                && journal.epochHistory().epoch() == 0;
     }
 
     private static @Nullable CommandException askRedirect(

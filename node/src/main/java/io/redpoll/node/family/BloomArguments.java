@@ -49,7 +49,7 @@ final class BloomArguments {
 
     static Insert parseInsert(Call call, BloomConfig defaults) {
         double errorRate = defaults.errorRate();
-        long capacity = defaults.capacity();
+        long capacity = defaults.initialCapacity();
         long expansion = defaults.expansionFactor();
         boolean isScaling = true;
         boolean mayCreate = true;

@@ -145,7 +145,7 @@ public final class BloomFilterCommands implements Family {
             journalCreation(call, chosen);
             journalItems(call, firstItemIndex);
         } else {
-            call.expectWork(items * filter.probesMax() / PROBES_PER_STEP);
+            call.expectWork(items * filter.bitProbesPerLookupMax() / PROBES_PER_STEP);
             requireRoomToGrow(call, filter, firstItemIndex);
         }
         var values = call.dataAccess().moduleValues();
@@ -161,7 +161,7 @@ public final class BloomFilterCommands implements Family {
             }
         }
         if (isCreated || !isNew.isEmpty()) {
-            values.setRoot(call.at(1), filter.rootAddress());
+            values.setRoot(call.at(1), filter.headerAddress());
             values.reportChange(call.at(1), Event.UNPUBLISHED);
         }
         return new Additions(accepted, isNew, refusal);
@@ -187,7 +187,7 @@ public final class BloomFilterCommands implements Family {
         call.expectWork(
                 STEPS_PER_SUB_FILTER_COPY * added * (added + layout.subFilters().size()));
         var grown = layout.withRoomFor(items);
-        call.expectWork(items * grown.probesMax() / PROBES_PER_STEP);
+        call.expectWork(items * grown.bitProbesPerLookupMax() / PROBES_PER_STEP);
         return grown;
     }
 
@@ -204,7 +204,7 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static BloomLayout layoutFor(BloomConfig parameters) {
-        var layout = BloomLayout.of(parameters.capacity(), parameters.errorRate(), parameters.expansionFactor());
+        var layout = BloomLayout.of(parameters.initialCapacity(), parameters.errorRate(), parameters.expansionFactor());
         if (layout == null) {
             throw CommandException.error("could not create filter");
         }
@@ -216,7 +216,7 @@ public final class BloomFilterCommands implements Family {
         requireMemory(call, expectGrowthWork(call, layout, itemCount).bitArrayBytes(), 0);
         var values = call.dataAccess().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
-        values.createKey(call.at(1), TYPE, filter.rootAddress());
+        values.createKey(call.at(1), TYPE, filter.headerAddress());
         return filter;
     }
 
@@ -227,7 +227,7 @@ public final class BloomFilterCommands implements Family {
         record.bulk("BF.RESERVE");
         record.bulk(call.at(1));
         record.real(parameters.errorRate());
-        record.bulk(parameters.capacity());
+        record.bulk(parameters.initialCapacity());
         if (isScaling) {
             record.bulk("EXPANSION");
             record.bulk(parameters.expansionFactor());
@@ -289,7 +289,7 @@ public final class BloomFilterCommands implements Family {
             return null;
         }
         var filter = new BloomFilter(root);
-        call.expectWork((call.count() - 2) * filter.probesMax() / PROBES_PER_STEP);
+        call.expectWork((call.count() - 2) * filter.bitProbesPerLookupMax() / PROBES_PER_STEP);
         call.expectBytesCopied(call.argumentBytesFrom(2));
         return filter;
     }
@@ -405,7 +405,7 @@ public final class BloomFilterCommands implements Family {
             reply.integer(1);
             reply.bulk(filter.layout().scanDumpHeader());
         } else {
-            var chunk = filter.chunkFrom(iterator - 1);
+            var chunk = filter.scanDumpChunkFrom(iterator - 1);
             reply.integer(chunk.isEmpty() ? 0 : iterator + chunk.length());
             reply.bulk(chunk);
         }
@@ -443,7 +443,7 @@ public final class BloomFilterCommands implements Family {
         if (iterator <= 0 || iterator < chunk.length()) {
             throw BAD_DATA;
         }
-        var bits = filter.bitsFrom(iterator - 1 - chunk.length());
+        var bits = filter.bitArrayRestFrom(iterator - 1 - chunk.length());
         if (bits.isEmpty()) {
             throw CommandException.error("invalid offset - no link found");
         }

@@ -99,7 +99,7 @@ public final class ConfigCommands implements Family {
             call.expectWork(Long.MAX_VALUE); // it waits for the disk
         }
         try {
-            settings.set(assignments);
+            settings.applyConfigSet(assignments);
         } catch (ConfigException e) {
             throw CommandException.error(e.reason());
         }

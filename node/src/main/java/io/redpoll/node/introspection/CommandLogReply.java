@@ -22,7 +22,7 @@ final class CommandLogReply {
     /// bytes, arguments, client, and the client's name.
     static void replyLatestEntries(Call call, CommandLog log, long count) {
         var reply = call.reply();
-        var entries = log.latest(count);
+        var entries = log.latestEntries(count);
         reply.array(entries.size());
         for (var entry : entries) {
             reply.array(6);

@@ -35,7 +35,7 @@ public final class CommandStatsSection implements InfoSection {
             if (!sum.isEmpty()) {
                 long us = sum.totalNs() / 1000;
                 double each = sum.calls() == 0 ? 0 : sum.totalNs() / 1000.0 / sum.calls();
-                to.line(
+                to.addField(
                         "cmdstat_" + command.name,
                         String.format(
                                 Locale.ROOT,

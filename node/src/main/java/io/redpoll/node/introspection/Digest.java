@@ -89,7 +89,7 @@ final class Digest {
         mix(value.type());
         var module = value.moduleType();
         if (module != null) {
-            module.save(value.moduleRoot(), new ModuleItems());
+            module.saveToRdb(value.moduleRoot(), new ModuleItems());
         } else if (value.type() == Type.STREAM) {
             mixStream(value.stream());
         } else {

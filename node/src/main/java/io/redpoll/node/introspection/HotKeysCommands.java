@@ -232,16 +232,16 @@ public final class HotKeysCommands implements Family {
     private static int writeResultFields(RespWriter reply, Found found) {
         var wanted = found.search();
         int count = 7;
-        writeField(reply, "tracking-active", found.isOver() ? 0 : 1);
+        writeField(reply, "tracking-active", found.hasEnded() ? 0 : 1);
         writeField(reply, "sample-ratio", wanted.sampleRatio());
         reply.bulk("selected-slots");
-        writeSlotRanges(reply, wanted.slots());
-        if (wanted.slots() != null) {
+        writeSlotRanges(reply, wanted.selectedSlots());
+        if (wanted.selectedSlots() != null) {
             if (wanted.sampleRatio() > 1) {
                 writeField(
                         reply,
                         "sampled-commands-selected-slots-us",
-                        toMicros(found.sampledCost().durationNs()));
+                        toMicros(found.sampledCommandsCost().durationNs()));
                 count++;
             }
             writeField(
@@ -252,12 +252,12 @@ public final class HotKeysCommands implements Family {
         }
         writeField(
                 reply, "all-commands-all-slots-us", toMicros(found.totalCost().durationNs()));
-        if (wanted.slots() != null) {
+        if (wanted.selectedSlots() != null) {
             if (wanted.sampleRatio() > 1) {
                 writeField(
                         reply,
                         "net-bytes-sampled-commands-selected-slots",
-                        found.sampledCost().networkBytes());
+                        found.sampledCommandsCost().networkBytes());
                 count++;
             }
             writeField(
@@ -329,7 +329,7 @@ public final class HotKeysCommands implements Family {
         reply.array(keys.size() * 2);
         for (var each : keys) {
             reply.bulk(each.key);
-            reply.integer(each.cost / divisor);
+            reply.integer(each.totalNsOrBytes / divisor);
         }
     }
 

@@ -66,10 +66,10 @@ public final class LatencyCommands implements Family {
         reply.array(all.size());
         for (var series : all) {
             reply.array(4);
-            reply.bulk(series.event());
+            reply.bulk(series.eventName());
             reply.integer(series.latestSample().timestampSeconds());
             reply.integer(series.latestSample().durationMs());
-            reply.integer(series.maxMs());
+            reply.integer(series.allTimeMaxMs());
         }
     }
 
@@ -100,9 +100,9 @@ public final class LatencyCommands implements Family {
 
     /// Replies with the number of kinds of events that were reset.
     void latencyReset(Call call) {
-        int count = call.count() == 2 ? events.clear() : 0;
+        int count = call.count() == 2 ? events.clearAllSeries() : 0;
         for (int i = 2; i < call.count(); i++) {
-            count += events.clear(call.at(i).toString());
+            count += events.clearSeries(call.at(i).toString());
         }
         call.reply().integer(count);
     }
@@ -120,13 +120,13 @@ public final class LatencyCommands implements Family {
             throw CommandException.error("No samples available for event '" + call.at(2) + "'");
         }
         var samples = series.samples();
-        var text = new StringBuilder(series.event())
+        var text = new StringBuilder(series.eventName())
                 .append(" - high ")
                 .append(samples.stream().mapToLong(Sample::durationMs).max().orElse(0))
                 .append(" ms, low ")
                 .append(samples.stream().mapToLong(Sample::durationMs).min().orElse(0))
                 .append(" ms (all time high ")
-                .append(series.maxMs())
+                .append(series.allTimeMaxMs())
                 .append(" ms)\n")
                 .append("-".repeat(GRAPH_COLUMNS))
                 .append('\n');

@@ -45,10 +45,10 @@ final class LatencyDoctor {
         }
         report.append('\n');
         for (var series : all) {
-            var advice = ADVICE_BY_EVENT.get(series.event());
+            var advice = ADVICE_BY_EVENT.get(series.eventName());
             if (advice != null) {
                 report.append("- ")
-                        .append(series.event())
+                        .append(series.eventName())
                         .append(": ")
                         .append(advice)
                         .append('\n');
@@ -69,11 +69,11 @@ final class LatencyDoctor {
                 Locale.ROOT,
                 "%s: %d latency spikes (average %.0f ms, mean deviation %.0f ms, period %.2f sec)."
                         + " Worst all time event %d ms.",
-                series.event(),
+                series.eventName(),
                 samples.size(),
                 mean,
                 deviation,
                 period / (double) samples.size(),
-                series.maxMs());
+                series.allTimeMaxMs());
     }
 }

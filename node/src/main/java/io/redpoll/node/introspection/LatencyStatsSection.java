@@ -37,7 +37,7 @@ public final class LatencyStatsSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var config = settings.get();
-        if (!config.tracksLatency()) {
+        if (!config.tracksCommandLatency()) {
             return;
         }
         var latency = new LatencyHistogram();
@@ -45,7 +45,7 @@ public final class LatencyStatsSection implements InfoSection {
             latency.clear();
             counters.collectLatencies(command.id(), latency);
             if (latency.totalCount() > 0) {
-                to.line("latency_percentiles_usec_" + command.name, formatPercentiles(latency, config));
+                to.addField("latency_percentiles_usec_" + command.name, formatPercentiles(latency, config));
             }
         }
     }

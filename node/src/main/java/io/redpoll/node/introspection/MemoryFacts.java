@@ -100,7 +100,7 @@ public final class MemoryFacts {
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
                 journal.memoryBytes(),
                 Math.max(0, PlatformDependent.usedDirectMemory()),
-                journal.isRecording() ? journal.end() - journal.backlogStart() : 0,
+                journal.isRecording() ? journal.end() - journal.backlogStartPosition() : 0,
                 journal.isRecording() && journal.file().hasFile()
                         ? journal.file().lagBytes()
                         : 0,

@@ -37,30 +37,30 @@ final class AllocatedSpace implements Disk.Space {
     }
 
     @Override
-    public long totalBytes() {
+    public long fileSystemTotalBytes() {
         long bytes = directory.toFile().getTotalSpace();
         return bytes > 0 ? bytes : Long.MAX_VALUE; // some file systems do not know their size
     }
 
     @Override
     public long freeBytes() {
-        return totalBytes() == Long.MAX_VALUE
+        return fileSystemTotalBytes() == Long.MAX_VALUE
                 ? Long.MAX_VALUE
                 : directory.toFile().getUsableSpace();
     }
 
     @Override
-    public boolean resize(long bytes) {
-        if (isAllocationUnsupported || bytes == allocatedBytes) {
+    public boolean tryResizeReservation(long targetBytes) {
+        if (isAllocationUnsupported || targetBytes == allocatedBytes) {
             return true;
         }
         try {
-            if (bytes < allocatedBytes) {
-                callLibc("ftruncate", fileDescriptor, bytes);
-            } else if (!tryGrowTo(bytes)) {
+            if (targetBytes < allocatedBytes) {
+                callLibc("ftruncate", fileDescriptor, targetBytes);
+            } else if (!tryGrowTo(targetBytes)) {
                 return false;
             }
-            allocatedBytes = bytes;
+            allocatedBytes = targetBytes;
         } catch (IOException e) {
             if (DiskFullException.indicatesFullDisk(e)) {
                 return false;
@@ -75,20 +75,20 @@ final class AllocatedSpace implements Disk.Space {
         return true;
     }
 
-    private boolean tryGrowTo(long bytes) throws IOException {
+    private boolean tryGrowTo(long targetBytes) throws IOException {
         if (fileDescriptor == NO_DESCRIPTOR) {
             fileDescriptor = createUnlinkedFile();
         }
-        int error;
+        int errno;
         do {
-            error = callLibc("posix_fallocate", fileDescriptor, allocatedBytes, bytes - allocatedBytes);
-        } while (error == EINTR);
-        if (error == ENOSPC || error == EDQUOT) {
+            errno = callLibc("posix_fallocate", fileDescriptor, allocatedBytes, targetBytes - allocatedBytes);
+        } while (errno == EINTR);
+        if (errno == ENOSPC || errno == EDQUOT) {
             callLibc("ftruncate", fileDescriptor, allocatedBytes); // a part may have been allocated
             return false;
         }
-        if (error != 0) {
-            throw new IOException("posix_fallocate fails with error " + error);
+        if (errno != 0) {
+            throw new IOException("posix_fallocate fails with error " + errno);
         }
         return true;
     }
@@ -96,11 +96,12 @@ final class AllocatedSpace implements Disk.Space {
     private int createUnlinkedFile() throws IOException {
         var path = Files.createTempFile(directory, Manifest.TEMPORARY_PREFIX, ".reserve");
         try (var arena = Arena.ofConfined()) {
-            int opened = callLibc("creat", arena.allocateFrom(path.toString()).address(), OWNER_ONLY_MODE);
-            if (opened < 0) {
+            int descriptor =
+                    callLibc("creat", arena.allocateFrom(path.toString()).address(), OWNER_ONLY_MODE);
+            if (descriptor < 0) {
                 throw new IOException("cannot open " + path);
             }
-            return opened;
+            return descriptor;
         } finally {
             Files.deleteIfExists(path);
         }
@@ -109,18 +110,20 @@ final class AllocatedSpace implements Disk.Space {
     /// Calls a function that returns an `int`. Calls are rare, and the linker caches what is expensive.
     ///
     /// @param arguments each an [Integer] or a [Long]
-    private static int callLibc(String name, Object... arguments) throws IOException {
+    private static int callLibc(String functionName, Object... arguments) throws IOException {
         var layouts = new MemoryLayout[arguments.length];
         for (int i = 0; i < layouts.length; i++) {
             layouts[i] = arguments[i] instanceof Long ? JAVA_LONG : JAVA_INT;
         }
         var linker = Linker.nativeLinker();
-        var function = linker.defaultLookup().find(name).orElseThrow(() -> new IOException("there is no " + name));
+        var function = linker.defaultLookup()
+                .find(functionName)
+                .orElseThrow(() -> new IOException("there is no " + functionName));
         try {
             return (int) linker.downcallHandle(function, FunctionDescriptor.of(JAVA_INT, layouts))
                     .invokeWithArguments(arguments);
         } catch (Throwable failed) {
-            throw new IOException(name + " cannot be called", failed);
+            throw new IOException(functionName + " cannot be called", failed);
         }
     }
 

@@ -21,20 +21,20 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// @param kind the second word
-/// @param values the names and values around each `=`
-record Annotation(String kind, Map<String, String> values) {
+/// @param attributes the names and values around each `=`
+record Annotation(String kind, Map<String, String> attributes) {
     static final String LINE_PREFIX = "#REDPOLL ";
 
     /// The start of Redis's line with the time, in seconds, of the commands after it.
     static final String TIMESTAMP_PREFIX = "#TS:";
 
-    static final String KIND_BATCH = "batch";
-    static final String KIND_CUT = "cut";
-    static final String KIND_HISTORY = "history";
-    static final String KIND_EPOCH = "epoch";
+    static final String KIND_BATCH_HEADER = "batch";
+    static final String KIND_TRUNCATION = "cut";
+    static final String KIND_PAST_EPOCH = "history";
+    static final String KIND_EPOCH_START = "epoch";
     static final String KIND_NOOP = "noop";
-    static final String KIND_BASE = "base";
-    static final String KIND_END = "end";
+    static final String KIND_BASE_FILE_START = "base";
+    static final String KIND_BASE_FILE_END = "end";
 
     /// Redis reads lines of up to 1,024 bytes.
     static final int LINE_BYTES_MAX = 1000;
@@ -56,8 +56,9 @@ record Annotation(String kind, Map<String, String> values) {
         var words = line.substring(LINE_PREFIX.length(), length - 2).split(" ", -1);
         var values = new HashMap<String, String>();
         for (int i = 1; i < words.length; i++) {
-            int equals = words[i].indexOf('=');
-            if (equals <= 0 || values.put(words[i].substring(0, equals), words[i].substring(equals + 1)) != null) {
+            int equalsIndex = words[i].indexOf('=');
+            if (equalsIndex <= 0
+                    || values.put(words[i].substring(0, equalsIndex), words[i].substring(equalsIndex + 1)) != null) {
                 return null;
             }
         }
@@ -69,9 +70,9 @@ record Annotation(String kind, Map<String, String> values) {
         return line.contains("REDPOLL") || line.contains(" crc=");
     }
 
-    private static boolean isUrlDecodable(String name) {
+    private static boolean isUrlDecodable(String encodedName) {
         try {
-            return !URLDecoder.decode(name, StandardCharsets.UTF_8).isEmpty() || name.isEmpty();
+            return !URLDecoder.decode(encodedName, StandardCharsets.UTF_8).isEmpty() || encodedName.isEmpty();
         } catch (IllegalArgumentException damaged) {
             return false;
         }
@@ -92,8 +93,8 @@ record Annotation(String kind, Map<String, String> values) {
     }
 
     /// The named value as a non-negative number; -1 if it is missing or not such a number.
-    long numberValue(String name) {
-        var value = values.get(name);
+    long numericAttribute(String name) {
+        var value = attributes.get(name);
         if (value == null || !value.matches("[0-9]{1,19}")) {
             return -1;
         }
@@ -106,58 +107,59 @@ record Annotation(String kind, Map<String, String> values) {
 
     /// The value of `crc=`; -1 if it is not eight digits.
     long crc() {
-        var value = values.get("crc");
+        var value = attributes.get("crc");
         return value != null && value.matches("[0-9a-f]{8}") ? Long.parseLong(value, 16) : -1;
     }
 
     /// The value of `by=`.
-    String coordinator() {
-        return URLDecoder.decode(values.getOrDefault("by", ""), StandardCharsets.UTF_8);
+    String epochCoordinator() {
+        return URLDecoder.decode(attributes.getOrDefault("by", ""), StandardCharsets.UTF_8);
     }
 
-    static String historyLine(EpochTable.Start start) {
-        return formatEpochLine(KIND_HISTORY, start.epoch(), start.offset(), start.coordinator());
+    static String pastEpochLine(EpochTable.Start start) {
+        return formatEpochLine(KIND_PAST_EPOCH, start.epoch(), start.offset(), start.coordinator());
     }
 
-    static String epochRecordLine(long epoch, long offset, String coordinator) {
-        return formatEpochLine(KIND_EPOCH, epoch, offset, coordinator);
+    static String epochStartLine(long epoch, long journalPosition, String coordinator) {
+        return formatEpochLine(KIND_EPOCH_START, epoch, journalPosition, coordinator);
     }
 
-    private static String formatEpochLine(String kind, long epoch, long offset, String coordinator) {
-        return LINE_PREFIX + kind + " epoch=" + epoch + " offset=" + offset + " by="
+    private static String formatEpochLine(String kind, long epoch, long journalPosition, String coordinator) {
+        return LINE_PREFIX + kind + " epoch=" + epoch + " offset=" + journalPosition + " by="
                 + URLEncoder.encode(coordinator, StandardCharsets.UTF_8) + "\r\n";
     }
 
-    static String noopLine(long offset, int length) {
-        return LINE_PREFIX + KIND_NOOP + " offset=" + offset + " length=" + length + "\r\n";
+    static String noopLine(long journalPosition, int length) {
+        return LINE_PREFIX + KIND_NOOP + " offset=" + journalPosition + " length=" + length + "\r\n";
     }
 
-    static String timestampLine(long second) {
-        return TIMESTAMP_PREFIX + second + "\r\n";
+    static String timestampLine(long unixSeconds) {
+        return TIMESTAMP_PREFIX + unixSeconds + "\r\n";
     }
 
-    static String baseLine(long offset, long epoch) {
-        return LINE_PREFIX + KIND_BASE + " offset=" + offset + " epoch=" + epoch + "\r\n";
+    static String baseFileStartLine(long journalPosition, long epoch) {
+        return LINE_PREFIX + KIND_BASE_FILE_START + " offset=" + journalPosition + " epoch=" + epoch + "\r\n";
     }
 
     /// The last line of a base, without `crc=` and the end of the line.
-    static String endLineWithoutCrc(long bytes) {
-        return LINE_PREFIX + KIND_END + " bytes=" + bytes + " ";
+    static String baseFileEndLineWithoutCrc(long contentBytes) {
+        return LINE_PREFIX + KIND_BASE_FILE_END + " bytes=" + contentBytes + " ";
     }
 
     /// The line after a cut, without `crc=` and the end of the line.
-    static String cutLineWithoutCrc(int batchCrc, long offset) {
-        return cutLinePrefix(batchCrc) + "offset=" + offset + " ";
+    static String truncationLineWithoutCrc(int batchCrc, long journalPosition) {
+        return truncationLinePrefix(batchCrc) + "offset=" + journalPosition + " ";
     }
 
     /// The start of the cut line of one batch. A value in the batch can imitate it only if its client can predict the
     /// batch's checksum.
-    static String cutLinePrefix(int batchCrc) {
-        return LINE_PREFIX + KIND_CUT + " batch=" + AnnotationChecksum.toHex(batchCrc) + " ";
+    static String truncationLinePrefix(int batchCrc) {
+        return LINE_PREFIX + KIND_TRUNCATION + " batch=" + AnnotationChecksum.toHex(batchCrc) + " ";
     }
 
     /// The line before a batch, without `crc=` and the end of the line.
-    static String batchLineWithoutCrc(long offset, long epoch, long bytes) {
-        return LINE_PREFIX + KIND_BATCH + " offset=" + offset + " epoch=" + epoch + " bytes=" + bytes + " ";
+    static String batchLineWithoutCrc(long journalPosition, long epoch, long contentBytes) {
+        return LINE_PREFIX + KIND_BATCH_HEADER + " offset=" + journalPosition + " epoch=" + epoch + " bytes="
+                + contentBytes + " ";
     }
 }

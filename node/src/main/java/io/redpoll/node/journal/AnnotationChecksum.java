@@ -20,7 +20,7 @@ final class AnnotationChecksum {
     /// Starts a new checksum that is chained to the previous one.
     ///
     /// @param previousCrc the previous checksum; 0 at the start of a file
-    AnnotationChecksum startAfter(int previousCrc) {
+    AnnotationChecksum resetChainedTo(int previousCrc) {
         crc.reset();
         crc.update(toHex(previousCrc).getBytes(StandardCharsets.ISO_8859_1));
         return this;
@@ -37,11 +37,11 @@ final class AnnotationChecksum {
     }
 
     AnnotationChecksum add(long address, long length) {
-        long done = 0;
-        while (done < length) {
-            long part = Math.min(length - done, 1 << 30);
-            crc.update(Memory.segment(address + done, part).asByteBuffer());
-            done += part;
+        long processedBytes = 0;
+        while (processedBytes < length) {
+            long chunkBytes = Math.min(length - processedBytes, 1 << 30);
+            crc.update(Memory.segment(address + processedBytes, chunkBytes).asByteBuffer());
+            processedBytes += chunkBytes;
         }
         return this;
     }

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class AofBatch {
-    static final int BYTES_MAX = 256 << 10;
+    static final int BATCH_BYTES_MAX = 256 << 10;
 
-    private static final int COPIED_PAYLOAD_BYTES_MAX = BYTES_MAX / 2;
-    private static final int ANNOTATION_RESERVED_BYTES = 160;
+    private static final int COPIED_PAYLOAD_BYTES_MAX = BATCH_BYTES_MAX / 2;
+    private static final int HEADER_RESERVED_BYTES = 160;
 
     /// The most bytes that are written in addition to one payload: SELECT, MULTI and EXEC, or an epoch annotation, plus
     /// a timestamp line.
-    private static final int OVERHEAD_BYTES_MAX = 1200;
+    private static final int RECORD_OVERHEAD_BYTES_MAX = 1200;
 
     private static final byte[] LINE_END = toLatin1("\r\n");
     private static final int NO_DB = -1;
@@ -32,114 +32,115 @@ final class AofBatch {
     private final long bufferAddress;
     private final AnnotationChecksum checksum = new AnnotationChecksum();
 
-    private long startPosition;
+    private long firstRecordPosition;
     private long epoch;
     private long timestampSeconds;
     private long writtenTimestampSeconds;
-    private int writeOffset = ANNOTATION_RESERVED_BYTES;
+    private int bufferWriteOffset = HEADER_RESERVED_BYTES;
     private int selectedDb = NO_DB;
 
-    private @Nullable ByteBuffer largePayload;
-    private int largePayloadOffset;
+    private @Nullable ByteBuffer uncopiedLargePayload;
+    private int largePayloadInsertOffset;
 
     /// @param epoch the epoch of the record that precedes the batch's first record
     AofBatch(long epoch) {
-        var memory = arena.allocate(BYTES_MAX + OVERHEAD_BYTES_MAX, 64);
+        var memory = arena.allocate(BATCH_BYTES_MAX + RECORD_OVERHEAD_BYTES_MAX, 64);
         buffer = memory.asByteBuffer();
         bufferAddress = memory.address();
         this.epoch = epoch;
     }
 
     boolean isEmpty() {
-        return writeOffset == ANNOTATION_RESERVED_BYTES && largePayload == null;
+        return bufferWriteOffset == HEADER_RESERVED_BYTES && uncopiedLargePayload == null;
     }
 
     /// Resets the state for a new file, so that the selected database and the timestamp are written again.
-    void beginFile(long position, long epochBefore) {
-        startPosition = position;
-        epoch = epochBefore;
+    void resetForNewFile(long position, long currentEpoch) {
+        firstRecordPosition = position;
+        epoch = currentEpoch;
         selectedDb = NO_DB;
         writtenTimestampSeconds = 0;
     }
 
     /// Sets the timestamp of the records that are added next, in seconds since 1970; 0 to write no timestamp lines.
-    void setTimestamp(long second) {
-        this.timestampSeconds = second;
+    void setTimestamp(long unixSeconds) {
+        this.timestampSeconds = unixSeconds;
     }
 
     /// Adds a timestamp line, unless the file already has one for this second.
     void addTimestampIfChanged() {
         if (timestampSeconds != writtenTimestampSeconds && timestampSeconds != 0) {
-            put(toLatin1(Annotation.timestampLine(timestampSeconds)));
+            appendToBuffer(toLatin1(Annotation.timestampLine(timestampSeconds)));
         }
         writtenTimestampSeconds = timestampSeconds;
     }
 
     /// Adds a line that is not a record.
     void addLine(String line) {
-        put(toLatin1(line));
+        appendToBuffer(toLatin1(line));
     }
 
-    /// Adds a frame; the memory of a large one must stay valid until [#write] returns.
+    /// Adds a frame; the memory of a large one must stay valid until [#writeAndReturnCrc] returns.
     ///
-    /// @return false if there is no room: call [#write] first
-    boolean tryAddFrame(long frame, long position) {
-        int length = Frame.payloadLength(frame);
-        if (largePayload != null || (!isEmpty() && writeOffset + (long) length + OVERHEAD_BYTES_MAX > BYTES_MAX)) {
+    /// @return false if there is no room: call [#writeAndReturnCrc] first
+    boolean tryAddFrame(long frameAddress, long journalPosition) {
+        int length = Frame.payloadLength(frameAddress);
+        if (uncopiedLargePayload != null
+                || (!isEmpty() && bufferWriteOffset + (long) length + RECORD_OVERHEAD_BYTES_MAX > BATCH_BYTES_MAX)) {
             return false;
         }
         if (isEmpty()) {
-            startPosition = position;
+            firstRecordPosition = journalPosition;
         }
         addTimestampIfChanged();
-        int flags = Frame.flags(frame);
-        long payload = Frame.payloadAddress(frame);
-        if ((flags & Frame.FLAG_EPOCH) != 0) {
-            var begun = Frame.parseEpochStart(frame, position);
-            epoch = begun.epoch();
-            put(toLatin1(Annotation.epochRecordLine(epoch, position, begun.coordinator())));
+        int flags = Frame.flags(frameAddress);
+        long payloadAddress = Frame.payloadAddress(frameAddress);
+        if ((flags & Frame.FLAG_EPOCH_START) != 0) {
+            var epochStart = Frame.parseEpochStart(frameAddress, journalPosition);
+            epoch = epochStart.epoch();
+            appendToBuffer(toLatin1(Annotation.epochStartLine(epoch, journalPosition, epochStart.coordinator())));
         } else if ((flags & Frame.FLAG_NOOP) != 0) {
-            put(toLatin1(Annotation.noopLine(position, length)));
+            appendToBuffer(toLatin1(Annotation.noopLine(journalPosition, length)));
         } else {
-            putSelectIfNeeded(Frame.db(frame));
-            boolean transaction = (flags & Frame.FLAG_TRANSACTION) != 0;
-            if (transaction) {
-                put(RecordText.MULTI);
+            putSelectIfNeeded(Frame.db(frameAddress));
+            boolean isTransaction = (flags & Frame.FLAG_TRANSACTION) != 0;
+            if (isTransaction) {
+                appendToBuffer(RecordText.MULTI_COMMAND);
             }
-            putPayload(payload, length);
-            if (transaction) {
-                put(RecordText.EXEC);
+            putPayload(payloadAddress, length);
+            if (isTransaction) {
+                appendToBuffer(RecordText.EXEC_COMMAND);
                 selectedDb = NO_DB; // the record may have selected another one
             }
         }
         return true;
     }
 
-    private void putSelectIfNeeded(int wanted) {
-        if (selectedDb == wanted) {
+    private void putSelectIfNeeded(int db) {
+        if (selectedDb == db) {
             return;
         }
-        put(RecordText.SELECT_PREFIX);
-        Memory.putByte(bufferAddress + writeOffset++, (byte) ('0' + Numbers.decimalLength(wanted)));
-        put(LINE_END);
-        writeOffset += Numbers.write(bufferAddress + writeOffset, wanted);
-        put(LINE_END);
-        selectedDb = wanted;
+        appendToBuffer(RecordText.SELECT_PREFIX);
+        Memory.putByte(bufferAddress + bufferWriteOffset++, (byte) ('0' + Numbers.decimalLength(db)));
+        appendToBuffer(LINE_END);
+        bufferWriteOffset += Numbers.write(bufferAddress + bufferWriteOffset, db);
+        appendToBuffer(LINE_END);
+        selectedDb = db;
     }
 
-    private void putPayload(long payload, int length) {
+    private void putPayload(long payloadAddress, int length) {
         if (length > COPIED_PAYLOAD_BYTES_MAX) {
-            largePayload = Memory.segment(payload, length).asByteBuffer();
-            largePayloadOffset = writeOffset;
+            uncopiedLargePayload = Memory.segment(payloadAddress, length).asByteBuffer();
+            largePayloadInsertOffset = bufferWriteOffset;
         } else {
-            Memory.copy(payload, bufferAddress + writeOffset, length);
-            writeOffset += length;
+            Memory.copy(payloadAddress, bufferAddress + bufferWriteOffset, length);
+            bufferWriteOffset += length;
         }
     }
 
-    private void put(byte[] bytes) {
-        Memory.copy(bytes, 0, bufferAddress + writeOffset, bytes.length);
-        writeOffset += bytes.length;
+    private void appendToBuffer(byte[] bytes) {
+        Memory.copy(bytes, 0, bufferAddress + bufferWriteOffset, bytes.length);
+        bufferWriteOffset += bytes.length;
     }
 
     private static byte[] toLatin1(String text) {
@@ -148,51 +149,56 @@ final class AofBatch {
 
     /// The length of the annotation and the bytes.
     long bytesToWrite() {
-        return annotationLine().length() + Annotation.CRC_SUFFIX_BYTES + contentBytes();
+        return headerLineWithoutCrc().length() + Annotation.CRC_SUFFIX_BYTES + contentBytes();
     }
 
     private long contentBytes() {
-        var middle = largePayload;
-        return (long) writeOffset - ANNOTATION_RESERVED_BYTES + (middle == null ? 0 : middle.remaining());
+        var externalPayload = uncopiedLargePayload;
+        return (long) bufferWriteOffset
+                - HEADER_RESERVED_BYTES
+                + (externalPayload == null ? 0 : externalPayload.remaining());
     }
 
-    private String annotationLine() {
-        return Annotation.batchLineWithoutCrc(startPosition, epoch, contentBytes());
+    private String headerLineWithoutCrc() {
+        return Annotation.batchLineWithoutCrc(firstRecordPosition, epoch, contentBytes());
     }
 
     /// Decides what happens if the disk is full.
     interface FullDisk {
         /// Returns when the write should continue, or throws to end it.
-        void awaitRoom(DiskFullException error) throws IOException;
+        void awaitFreeDiskSpace(DiskFullException error) throws IOException;
     }
 
     /// Writes the annotation and the bytes, and clears the batch.
     ///
     /// @param previousCrc checksum of the previous annotation
     /// @return the checksum of this one
-    int write(Disk.DiskFile file, int previousCrc, FullDisk fullDiskHandler) throws IOException {
-        var middle = largePayload;
-        var line = annotationLine();
-        checksum.startAfter(previousCrc).add(line);
-        if (middle == null) {
-            checksum.add(bufferSlice(ANNOTATION_RESERVED_BYTES, writeOffset));
+    int writeAndReturnCrc(Disk.DiskFile file, int previousCrc, FullDisk fullDiskHandler) throws IOException {
+        var externalPayload = uncopiedLargePayload;
+        var line = headerLineWithoutCrc();
+        checksum.resetChainedTo(previousCrc).add(line);
+        if (externalPayload == null) {
+            checksum.add(bufferSlice(HEADER_RESERVED_BYTES, bufferWriteOffset));
         } else {
-            checksum.add(bufferSlice(ANNOTATION_RESERVED_BYTES, largePayloadOffset))
-                    .add(middle.duplicate())
-                    .add(bufferSlice(largePayloadOffset, writeOffset));
+            checksum.add(bufferSlice(HEADER_RESERVED_BYTES, largePayloadInsertOffset))
+                    .add(externalPayload.duplicate())
+                    .add(bufferSlice(largePayloadInsertOffset, bufferWriteOffset));
         }
         int crc = checksum.value();
-        var head = toLatin1(line + "crc=" + AnnotationChecksum.toHex(crc) + "\r\n");
-        Memory.copy(head, 0, bufferAddress + ANNOTATION_RESERVED_BYTES - head.length, head.length);
-        if (middle == null) {
-            writeAll(file, bufferSlice(ANNOTATION_RESERVED_BYTES - head.length, writeOffset), fullDiskHandler);
+        var headerLine = toLatin1(line + "crc=" + AnnotationChecksum.toHex(crc) + "\r\n");
+        Memory.copy(headerLine, 0, bufferAddress + HEADER_RESERVED_BYTES - headerLine.length, headerLine.length);
+        if (externalPayload == null) {
+            writeAll(file, bufferSlice(HEADER_RESERVED_BYTES - headerLine.length, bufferWriteOffset), fullDiskHandler);
         } else {
-            writeAll(file, bufferSlice(ANNOTATION_RESERVED_BYTES - head.length, largePayloadOffset), fullDiskHandler);
-            writeAll(file, middle, fullDiskHandler);
-            writeAll(file, bufferSlice(largePayloadOffset, writeOffset), fullDiskHandler);
+            writeAll(
+                    file,
+                    bufferSlice(HEADER_RESERVED_BYTES - headerLine.length, largePayloadInsertOffset),
+                    fullDiskHandler);
+            writeAll(file, externalPayload, fullDiskHandler);
+            writeAll(file, bufferSlice(largePayloadInsertOffset, bufferWriteOffset), fullDiskHandler);
         }
-        writeOffset = ANNOTATION_RESERVED_BYTES;
-        largePayload = null;
+        bufferWriteOffset = HEADER_RESERVED_BYTES;
+        uncopiedLargePayload = null;
         return crc;
     }
 
@@ -201,13 +207,13 @@ final class AofBatch {
             try {
                 file.write(bytes);
             } catch (DiskFullException e) {
-                fullDiskHandler.awaitRoom(e);
+                fullDiskHandler.awaitFreeDiskSpace(e);
             }
         }
     }
 
-    private ByteBuffer bufferSlice(int from, int to) {
-        return buffer.slice(from, to - from);
+    private ByteBuffer bufferSlice(int startOffset, int endOffset) {
+        return buffer.slice(startOffset, endOffset - startOffset);
     }
 
     /// Frees the buffer. The garbage collector would do so too late if `appendonly` is switched often.

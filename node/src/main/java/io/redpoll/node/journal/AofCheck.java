@@ -16,7 +16,7 @@ public final class AofCheck {
     /// @param lastEpoch the newest epoch in the log; 0 for none
     /// @param verifiedEndPosition the position up to which the log is unchanged since it was written; everything
     ///     before it can be copied ([AofTruncatedCopy])
-    /// @param isEdited whether the log can be loaded, but differs from what the journal wrote
+    /// @param wasExternallyEdited whether the log can be loaded, but differs from what the journal wrote
     /// @param tornTailBytes the size of an incomplete record at the end of the log; it is cut off when a node
     ///     starts
     /// @param problems messages, each naming a file and a byte offset; empty if the log is intact
@@ -25,7 +25,7 @@ public final class AofCheck {
             int incrementalFileCount,
             long lastEpoch,
             long verifiedEndPosition,
-            boolean isEdited,
+            boolean wasExternallyEdited,
             long tornTailBytes,
             List<String> problems) {}
 
@@ -36,37 +36,37 @@ public final class AofCheck {
     public static Found checkAllFiles(JournalConfig config, Disk disk, CommandSink sink) throws IOException {
         Manifest manifest;
         try {
-            manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
+            manifest = Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName());
         } catch (JournalException damaged) {
-            return unreadableResult(damaged.getMessage());
+            return resultForUnreadableFiles(damaged.getMessage());
         }
         if (manifest.isEmpty()) {
-            return unreadableResult(
-                    config.appendDirectoryPath() + " has no manifest that names a file: there is no log");
+            return resultForUnreadableFiles(
+                    config.aofDirectoryPath() + " has no manifest that names a file: there is no log");
         }
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
-        var problems = walk.warnings();
+        var aofReader = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
+        var problems = aofReader.warnings();
         try {
-            walk.readAllFiles();
+            aofReader.readAllFiles();
         } catch (IOException damaged) {
             problems.add(String.valueOf(damaged.getMessage()));
         }
-        var torn = walk.tornTail();
-        if (torn != null) {
+        var tornTail = aofReader.tornTail();
+        if (tornTail != null) {
             problems.add("%s was not written to its end: byte %d begins a record or batch that is not complete"
-                    .formatted(torn.path(), torn.validBytes()));
+                    .formatted(tornTail.path(), tornTail.validBytes()));
         }
         return new Found(
-                walk.commandCount(),
-                manifest.increments().size(),
-                walk.lastEpoch(),
-                torn == null ? walk.verifiedEndPosition() : walk.position(),
-                walk.isEdited(),
-                torn == null ? 0 : torn.tornBytes(),
+                aofReader.commandCount(),
+                manifest.incrementalFiles().size(),
+                aofReader.lastEpoch(),
+                tornTail == null ? aofReader.verifiedEndPosition() : aofReader.journalPosition(),
+                aofReader.wasExternallyEdited(),
+                tornTail == null ? 0 : tornTail.tornBytes(),
                 List.copyOf(problems));
     }
 
-    private static Found unreadableResult(@Nullable String problem) {
+    private static Found resultForUnreadableFiles(@Nullable String problem) {
         return new Found(0, 0, 0, 0, false, 0, List.of(String.valueOf(problem)));
     }
 }

@@ -24,7 +24,7 @@ final class AofDirectory {
     private final List<Manifest.Entry> incrementsAwaitingBase = new ArrayList<>();
 
     private volatile Manifest manifest = Manifest.EMPTY;
-    private volatile boolean containsAllData;
+    private volatile boolean filesContainWholeDataset;
 
     /// @param fileNamePrefix `appendfilename`
     AofDirectory(Disk disk, Path directory, String fileNamePrefix) {
@@ -34,41 +34,41 @@ final class AofDirectory {
     }
 
     /// Deletes the temporary and the outdated files. The others stay until the first base is installed.
-    synchronized void openAndDeleteStaleFiles(Manifest found) throws IOException {
+    synchronized void openAndDeleteStaleFiles(Manifest existingManifest) throws IOException {
         for (var name : disk.list(directory)) {
             if (name.startsWith(Manifest.TEMPORARY_PREFIX + fileNamePrefix)
                     || name.startsWith(Manifest.TEMPORARY_PREFIX.repeat(2) + fileNamePrefix)) {
                 disk.delete(directory.resolve(name));
             }
         }
-        manifest = found.deleteObsoleteFiles(disk, directory, fileNamePrefix);
+        manifest = existingManifest.deleteObsoleteFiles(disk, directory, fileNamePrefix);
     }
 
     /// Like [#openAndDeleteStaleFiles(Manifest)], for files from which the present data was loaded.
-    synchronized void openLoadedFiles(Manifest loaded) throws IOException {
-        openAndDeleteStaleFiles(loaded);
-        containsAllData = true;
-        var base = manifest.base();
-        closedFileBytes.set(bytesOf(manifest.increments()) + (base == null ? 0 : disk.size(pathOf(base))));
+    synchronized void openLoadedFiles(Manifest loadedManifest) throws IOException {
+        openAndDeleteStaleFiles(loadedManifest);
+        filesContainWholeDataset = true;
+        var base = manifest.baseFile();
+        closedFileBytes.set(totalFileBytes(manifest.incrementalFiles()) + (base == null ? 0 : disk.size(pathOf(base))));
     }
 
     /// Opens the last increment for appending.
     ///
-    /// @param crc the checksum that its next annotation continues
-    synchronized IncrementalAofFile reopenLastIncrement(int crc) throws IOException {
-        var increment =
-                IncrementalAofFile.reopen(disk, directory, manifest.increments().getLast(), crc);
+    /// @param lastBatchCrc the checksum that its next annotation continues
+    synchronized IncrementalAofFile reopenLastIncrementalFile(int lastBatchCrc) throws IOException {
+        var increment = IncrementalAofFile.reopen(
+                disk, directory, manifest.incrementalFiles().getLast(), lastBatchCrc);
         closedFileBytes.addAndGet(-increment.fileBytes());
         return increment;
     }
 
     /// Whether the files that the manifest lists have all data, so that new increments continue them.
-    boolean containsAllData() {
-        return containsAllData;
+    boolean filesContainWholeDataset() {
+        return filesContainWholeDataset;
     }
 
     void markDataIncomplete() {
-        containsAllData = false;
+        filesContainWholeDataset = false;
     }
 
     /// The size of all files except the increment that is being written.
@@ -76,26 +76,26 @@ final class AofDirectory {
         return closedFileBytes.get();
     }
 
-    void onIncrementClosed(IncrementalAofFile increment) {
+    void onIncrementalFileClosed(IncrementalAofFile increment) {
         closedFileBytes.addAndGet(increment.fileBytes());
     }
 
     /// Does not wait for the disk.
-    int incrementCount() {
-        return manifest.increments().size();
+    int incrementalFileCount() {
+        return manifest.incrementalFiles().size();
     }
 
-    synchronized Manifest.Entry nextIncrement() {
+    synchronized Manifest.Entry nextIncrementalFileEntry() {
         return incrementsAwaitingBase.isEmpty()
-                ? manifest.nextIncrement(fileNamePrefix)
+                ? manifest.nextIncrementalFile(fileNamePrefix)
                 : Manifest.incrementWithSequence(
                         fileNamePrefix, incrementsAwaitingBase.getLast().sequence() + 1);
     }
 
     /// Adds an increment that was created under its temporary name. If the files are complete, it is valid after
     /// [#saveManifest()].
-    synchronized void addIncrement(Manifest.Entry increment) throws IOException {
-        if (containsAllData) {
+    synchronized void addIncrementalFile(Manifest.Entry increment) throws IOException {
+        if (filesContainWholeDataset) {
             disk.rename(temporaryPathOf(increment), pathOf(increment));
             disk.syncDirectory(directory);
             manifest = manifest.withIncrement(increment);
@@ -122,64 +122,66 @@ final class AofDirectory {
     }
 
     /// Writes the manifest with the base of a rewrite under a temporary name. If that fails, nothing has changed.
-    synchronized Manifest prepareManifest(BaseRewrite rewrite) throws IOException {
-        var increments = containsAllData ? manifest.increments() : incrementsAwaitingBase;
-        var next = manifest.withNewBase(
-                manifest.nextBase(fileNamePrefix, rewrite.isRdb()),
-                increments.subList(increments.indexOf(rewrite.firstIncrement()), increments.size()));
-        disk.replaceAtomically(preparedManifestPath(), next.toFileText());
-        return next;
+    synchronized Manifest writePendingManifest(BaseRewrite rewrite) throws IOException {
+        var increments = filesContainWholeDataset ? manifest.incrementalFiles() : incrementsAwaitingBase;
+        var pendingManifest = manifest.withNewBase(
+                manifest.nextBaseFile(fileNamePrefix, rewrite.usesRdbFormat()),
+                increments.subList(increments.indexOf(rewrite.firstIncrementalFile()), increments.size()));
+        disk.replaceAtomically(pendingManifestPath(), pendingManifest.toFileText());
+        return pendingManifest;
     }
 
     /// Makes the base of a rewrite valid, with the increments after it, and deletes the files before it. Needs no
     /// free inode.
     ///
-    /// @param next the result of [#prepareManifest(BaseRewrite)]
-    synchronized void installBase(BaseRewrite rewrite, Manifest next) throws IOException {
-        disk.rename(rewrite.temporaryPath(), pathOf(Objects.requireNonNull(next.base())));
-        if (!containsAllData) {
-            deleteIncrementsAwaitingBase(incrementsAwaitingBase.indexOf(rewrite.firstIncrement()));
+    /// @param pendingManifest the result of [#writePendingManifest(BaseRewrite)]
+    synchronized void installBaseFile(BaseRewrite rewrite, Manifest pendingManifest) throws IOException {
+        disk.rename(rewrite.temporaryPath(), pathOf(Objects.requireNonNull(pendingManifest.baseFile())));
+        if (!filesContainWholeDataset) {
+            deleteIncrementsAwaitingBase(incrementsAwaitingBase.indexOf(rewrite.firstIncrementalFile()));
             for (var entry : incrementsAwaitingBase) {
                 disk.rename(temporaryPathOf(entry), pathOf(entry));
             }
             incrementsAwaitingBase.clear();
         }
         disk.syncDirectory(directory);
-        disk.rename(preparedManifestPath(), directory.resolve(Manifest.fileNameFor(fileNamePrefix)));
+        disk.rename(pendingManifestPath(), directory.resolve(Manifest.fileNameFor(fileNamePrefix)));
         disk.syncDirectory(directory);
-        containsAllData = true;
-        manifest = next.deleteObsoleteFiles(disk, directory, fileNamePrefix);
+        filesContainWholeDataset = true;
+        manifest = pendingManifest.deleteObsoleteFiles(disk, directory, fileNamePrefix);
         closedFileBytes.set(rewrite.writtenBytes()
-                + bytesOf(next.increments().subList(0, next.increments().size() - 1)));
+                + totalFileBytes(pendingManifest
+                        .incrementalFiles()
+                        .subList(0, pendingManifest.incrementalFiles().size() - 1)));
     }
 
-    /// Completes an [installation][#installBase] of the first base that a crash has interrupted. There is no
+    /// Completes an [installation][#installBaseFile] of the first base that a crash has interrupted. There is no
     /// earlier manifest then, so the files would be refused.
     synchronized void finishInterruptedBaseInstall() throws IOException {
-        var valid = directory.resolve(Manifest.fileNameFor(fileNamePrefix));
-        if (disk.exists(valid) || !disk.exists(preparedManifestPath())) {
+        var manifestPath = directory.resolve(Manifest.fileNameFor(fileNamePrefix));
+        if (disk.exists(manifestPath) || !disk.exists(pendingManifestPath())) {
             return;
         }
-        var next = Manifest.readFile(disk, preparedManifestPath(), fileNamePrefix, true);
-        if (next.base() == null || !disk.exists(pathOf(next.base()))) {
+        var pendingManifest = Manifest.readFile(disk, pendingManifestPath(), fileNamePrefix, true);
+        if (pendingManifest.baseFile() == null || !disk.exists(pathOf(pendingManifest.baseFile()))) {
             return;
         }
-        for (var entry : next.increments()) {
+        for (var entry : pendingManifest.incrementalFiles()) {
             if (!disk.exists(pathOf(entry))) {
                 disk.rename(temporaryPathOf(entry), pathOf(entry));
             }
         }
         disk.syncDirectory(directory);
-        disk.rename(preparedManifestPath(), valid);
+        disk.rename(pendingManifestPath(), manifestPath);
         disk.syncDirectory(directory);
     }
 
     /// While it is written, its name has the temporary prefix twice.
-    private Path preparedManifestPath() {
+    private Path pendingManifestPath() {
         return directory.resolve(Manifest.TEMPORARY_PREFIX + Manifest.fileNameFor(fileNamePrefix) + ".next");
     }
 
-    private long bytesOf(List<Manifest.Entry> entries) throws IOException {
+    private long totalFileBytes(List<Manifest.Entry> entries) throws IOException {
         long bytes = 0;
         for (var entry : entries) {
             bytes += disk.size(pathOf(entry));
@@ -195,8 +197,8 @@ final class AofDirectory {
         return directory.resolve(Manifest.TEMPORARY_PREFIX + entry.name());
     }
 
-    /// @param offset the journal position at which the base ends
-    Path temporaryBasePath(long offset) {
-        return directory.resolve(Manifest.TEMPORARY_PREFIX + fileNamePrefix + "." + offset + ".base.aof");
+    /// @param journalPosition the journal position at which the base ends
+    Path temporaryBasePath(long journalPosition) {
+        return directory.resolve(Manifest.TEMPORARY_PREFIX + fileNamePrefix + "." + journalPosition + ".base.aof");
     }
 }

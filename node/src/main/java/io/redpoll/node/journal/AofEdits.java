@@ -13,7 +13,7 @@ import java.util.List;
 /// An accepted file is not changed. It gets a second file, `NAME.accepted`, with its length and checksum, so any
 /// further change is refused again.
 public final class AofEdits {
-    private static final String ACCEPTED_SUFFIX = ".accepted";
+    private static final String ACCEPTED_EDIT_MARKER_SUFFIX = ".accepted";
 
     private AofEdits() {}
 
@@ -24,27 +24,27 @@ public final class AofEdits {
     /// @throws JournalException if nothing was accepted, because the files cannot be read as commands
     public static List<Path> acceptEditedFiles(JournalConfig config, Disk disk, CommandSink baseSink)
             throws IOException {
-        var manifest = Manifest.readIgnoringChecksum(disk, config.appendDirectoryPath(), config.appendFileName());
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(baseSink)).acceptingEditedFiles();
-        walk.readAllFiles();
-        var accepted = new ArrayList<>(walk.editedFiles());
-        for (var file : accepted) {
-            markAccepted(disk, file);
+        var manifest = Manifest.readIgnoringChecksum(disk, config.aofDirectoryPath(), config.aofFileName());
+        var aofReader = new AofWalk(disk, config, manifest, AofWalk.visitorFor(baseSink)).acceptingEditedFiles();
+        aofReader.readAllFiles();
+        var acceptedFiles = new ArrayList<>(aofReader.externallyEditedFiles());
+        for (var file : acceptedFiles) {
+            writeAcceptedEditMarker(disk, file);
         }
         try {
-            Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
+            Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName());
         } catch (JournalException wrongChecksum) {
-            manifest.save(disk, config.appendDirectoryPath(), config.appendFileName());
-            accepted.add(config.appendDirectoryPath().resolve(Manifest.fileNameFor(config.appendFileName())));
+            manifest.save(disk, config.aofDirectoryPath(), config.aofFileName());
+            acceptedFiles.add(config.aofDirectoryPath().resolve(Manifest.fileNameFor(config.aofFileName())));
         }
-        return accepted;
+        return acceptedFiles;
     }
 
-    static void markAccepted(Disk disk, Path file) throws IOException {
+    static void writeAcceptedEditMarker(Disk disk, Path file) throws IOException {
         disk.replaceAtomically(acceptedMarkerPath(file), sizeAndCrcLine(disk, file));
     }
 
-    static boolean isAccepted(Disk disk, Path file) throws IOException {
+    static boolean isEditAccepted(Disk disk, Path file) throws IOException {
         return disk.exists(acceptedMarkerPath(file))
                 && disk.readText(acceptedMarkerPath(file)).equals(sizeAndCrcLine(disk, file));
     }
@@ -57,30 +57,30 @@ public final class AofEdits {
     }
 
     private static Path acceptedMarkerPath(Path file) {
-        return file.resolveSibling(file.getFileName() + ACCEPTED_SUFFIX);
+        return file.resolveSibling(file.getFileName() + ACCEPTED_EDIT_MARKER_SUFFIX);
     }
 
     private static String sizeAndCrcLine(Disk disk, Path file) throws IOException {
         try (var arena = Arena.ofConfined()) {
-            var bytes = disk.map(file, arena);
+            var mappedFile = disk.map(file, arena);
             int crc = new AnnotationChecksum()
-                    .startAfter(0)
-                    .add(bytes.address(), bytes.byteSize())
+                    .resetChainedTo(0)
+                    .add(mappedFile.address(), mappedFile.byteSize())
                     .value();
-            return "bytes=" + bytes.byteSize() + " crc=" + AnnotationChecksum.toHex(crc) + "\n";
+            return "bytes=" + mappedFile.byteSize() + " crc=" + AnnotationChecksum.toHex(crc) + "\n";
         }
     }
 
     /// What an operator can do about a file that is refused.
-    static String repairAdvice(Path directory, String prefix) {
+    static String repairAdvice(Path directory, String fileNamePrefix) {
         return "Restore it from a copy, or let the node copy its data from another node. If you edited it on purpose, correct any invalid syntax and run `%s`."
-                .formatted(acceptCommandLine(directory, prefix));
+                .formatted(acceptCommandLine(directory, fileNamePrefix));
     }
 
-    static String acceptCommandLine(Path directory, String prefix) {
+    static String acceptCommandLine(Path directory, String fileNamePrefix) {
         return "cluster-cli aof accept "
                 + directory
-                        .resolve(Manifest.fileNameFor(prefix))
+                        .resolve(Manifest.fileNameFor(fileNamePrefix))
                         .toAbsolutePath()
                         .normalize();
     }

@@ -6,10 +6,10 @@ import java.util.List;
 ///
 /// @param hasFiles false if there was no file at all, as on a new node
 /// @param endPosition the position after the last record; the journal continues there
-/// @param epochs the epochs of the loaded history; empty if `isEdited`
-/// @param isEdited whether the files were edited or written by another server. They can be loaded, but their positions
-///     mean nothing to other nodes: a replica asks for a full resynchronization, a master begins a new epoch
-///     (newer than `lastEpoch`), and both rewrite the file
+/// @param epochHistory the epochs of the loaded history; empty if `isEdited`
+/// @param wasExternallyEdited whether the files were edited or written by another server. They can be loaded, but
+///     their positions mean nothing to other nodes: a replica asks for a full resynchronization, a master begins a new
+///     epoch (newer than `lastEpoch`), and both rewrite the file
 /// @param mayLackRecentWrites whether the node has run with `appendonly no` since the last record
 /// @param lastEpoch the newest epoch in the files, `isEdited` or not; 0 for none
 /// @param commandCount the number of commands that were passed to the sink
@@ -19,8 +19,8 @@ import java.util.List;
 public record AofLoadResult(
         boolean hasFiles,
         long endPosition,
-        EpochTable epochs,
-        boolean isEdited,
+        EpochTable epochHistory,
+        boolean wasExternallyEdited,
         boolean mayLackRecentWrites,
         long lastEpoch,
         long commandCount,
@@ -46,7 +46,7 @@ public record AofLoadResult(
     /// The state of the files after loading; used only by [AofWriter].
     ///
     /// @param manifest empty if there is no manifest file
-    /// @param lastCrc the checksum of the last annotation in the last increment
-    /// @param mayAppend whether the last increment can be continued; otherwise a new one is needed
-    public record Files(Manifest manifest, int lastCrc, boolean mayAppend) {}
+    /// @param lastBatchCrc the checksum of the last annotation in the last increment
+    /// @param mayAppendToLastFile whether the last increment can be continued; otherwise a new one is needed
+    public record Files(Manifest manifest, int lastBatchCrc, boolean mayAppendToLastFile) {}
 }

@@ -25,7 +25,7 @@ public final class AofLoader {
     ///
     /// @throws JournalException if the files must not be used as they are
     public AofLoadResult load(CommandSink sink) throws IOException {
-        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
+        var manifest = Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName());
         if (manifest.isEmpty()) {
             requireNoDataFiles();
             return new AofLoadResult(
@@ -40,71 +40,72 @@ public final class AofLoader {
                     List.of(),
                     new AofLoadResult.Files(manifest, 0, false));
         }
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
-        walk.readAllFiles();
-        var foreignChange = walk.firstExternalEdit();
-        if (foreignChange != null && config.verifyMode() == Verify.STRICT) {
+        var aofReader = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
+        aofReader.readAllFiles();
+        var firstExternalEdit = aofReader.firstExternalEdit();
+        if (firstExternalEdit != null && config.verifyMode() == Verify.STRICT) {
             throw new JournalException(
                     "%s. With aof-verify strict such files are refused: restore the file from a copy, or start once with aof-verify lenient."
-                            .formatted(foreignChange));
+                            .formatted(firstExternalEdit));
         }
         var warnings = new ArrayList<String>();
-        walk.warnings().forEach(warning -> warnings.add(warning + ", and is loaded as it is"));
-        int crc = walk.lastCrc();
+        aofReader.warnings().forEach(warning -> warnings.add(warning + ", and is loaded as it is"));
+        int lastBatchCrc = aofReader.lastBatchCrc();
         long truncatedBytes = 0;
-        var mark = new OutdatedMark(config, disk);
-        boolean outdated = mark.appliesTo(manifest);
-        var torn = walk.tornTail();
-        if (torn != null) {
-            warnings.add(truncateTornTail(torn));
-            if (walk.editedFiles().contains(torn.path())) {
-                AofEdits.markAccepted(disk, torn.path());
+        var outdatedMark = new OutdatedMark(config, disk);
+        boolean isMarkedOutdated = outdatedMark.isPresentFor(manifest);
+        var tornTail = aofReader.tornTail();
+        if (tornTail != null) {
+            warnings.add(truncateTornTail(tornTail));
+            if (aofReader.externallyEditedFiles().contains(tornTail.path())) {
+                AofEdits.writeAcceptedEditMarker(disk, tornTail.path());
             }
-            if (outdated) {
-                mark.write(mark.readShardId());
+            if (isMarkedOutdated) {
+                outdatedMark.write(outdatedMark.readShardId());
             }
-            crc = torn.crc();
-            truncatedBytes = torn.tornBytes();
+            lastBatchCrc = tornTail.lastValidCrc();
+            truncatedBytes = tornTail.tornBytes();
         }
-        boolean edited = walk.isEdited();
+        boolean wasExternallyEdited = aofReader.wasExternallyEdited();
         return new AofLoadResult(
                 true,
-                walk.position(),
-                edited ? EpochTable.EMPTY : walk.epochs(),
-                edited,
-                outdated,
-                walk.lastEpoch(),
-                walk.commandCount(),
+                aofReader.journalPosition(),
+                wasExternallyEdited ? EpochTable.EMPTY : aofReader.epochHistory(),
+                wasExternallyEdited,
+                isMarkedOutdated,
+                aofReader.lastEpoch(),
+                aofReader.commandCount(),
                 truncatedBytes,
                 List.copyOf(warnings),
-                new AofLoadResult.Files(manifest, crc, !edited && walk.hasOurAnnotations()));
+                new AofLoadResult.Files(
+                        manifest, lastBatchCrc, !wasExternallyEdited && aofReader.hasRedpollAnnotations()));
     }
 
-    private String truncateTornTail(AofWalk.Torn torn) throws IOException {
-        if (!config.loadsTruncatedFile()) {
+    private String truncateTornTail(AofWalk.Torn tornTail) throws IOException {
+        if (!config.loadsTruncatedAof()) {
             throw new JournalException(
                     "%s was not written to its end: byte %d begins a record or batch that is not complete. Set aof-load-truncated yes to cut off the last %d bytes, or repair a copy with redis-check-aof --fix."
-                            .formatted(torn.path(), torn.validBytes(), torn.tornBytes()));
+                            .formatted(tornTail.path(), tornTail.validBytes(), tornTail.tornBytes()));
         }
-        disk.truncateAndAppend(torn.path(), torn.validBytes(), torn.cutLine());
+        disk.truncateAndAppend(tornTail.path(), tornTail.validBytes(), tornTail.truncationLine());
         return "%s was not written to its end: cut off %d bytes from byte %d on"
-                .formatted(torn.path(), torn.tornBytes(), torn.validBytes());
+                .formatted(tornTail.path(), tornTail.tornBytes(), tornTail.validBytes());
     }
 
     /// Refuses to start if there are data files but no manifest: the node would start empty, and the data would be
     /// lost.
     void requireNoDataFiles() throws IOException {
-        if (!disk.exists(config.appendDirectoryPath())) {
+        if (!disk.exists(config.aofDirectoryPath())) {
             return;
         }
-        for (var name : disk.list(config.appendDirectoryPath())) {
-            var path = config.appendDirectoryPath().resolve(name);
-            if (name.startsWith(config.appendFileName() + ".")
+        for (var name : disk.list(config.aofDirectoryPath())) {
+            var path = config.aofDirectoryPath().resolve(name);
+            if (name.startsWith(config.aofFileName() + ".")
                     && (name.endsWith(".aof") || name.endsWith(".rdb"))
                     && containsCommands(path)) {
                 throw new JournalException(
                         "%s holds data, but there is no manifest %s that names it. Restore the manifest, or move the file away."
-                                .formatted(path, Manifest.fileNameFor(config.appendFileName())));
+                                .formatted(path, Manifest.fileNameFor(config.aofFileName())));
             }
         }
     }
@@ -114,13 +115,13 @@ public final class AofLoader {
     private boolean containsCommands(Path path) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
-            boolean lineBegins = true;
-            for (long at = 0; at < mapped.byteSize(); at++) {
-                byte each = Memory.getByte(mapped.address() + at);
-                if (lineBegins && each != '#') {
+            boolean isAtLineStart = true;
+            for (long offset = 0; offset < mapped.byteSize(); offset++) {
+                byte currentByte = Memory.getByte(mapped.address() + offset);
+                if (isAtLineStart && currentByte != '#') {
                     return true;
                 }
-                lineBegins = each == '\n';
+                isAtLineStart = currentByte == '\n';
             }
             return false;
         }

@@ -31,62 +31,68 @@ public final class AofRollback {
     /// The name has the epoch and position of the first removed byte, and the end position. That file is complete
     /// before anything is removed. Data in memory is not changed, so the caller must reload it afterwards.
     ///
-    /// @param offset a record boundary, not before the base file's position
-    /// @return the file with the removed records, or null if the log ends at `offset`
+    /// @param journalPosition a record boundary, not before the base file's position
+    /// @return the file with the removed records, or null if the log ends at `journalPosition`
     /// @throws JournalException if nothing was changed, because the position is not a record boundary or lies
     ///     before the increments, or because the files were edited and their positions are meaningless
-    public @Nullable Path truncateAt(long offset) throws IOException {
-        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
-        var search = CutSearch.atPosition(offset, IGNORING_SINK);
-        var walk = new AofWalk(disk, config, manifest, search);
-        walk.readAllFiles();
-        if (walk.tornTail() != null || walk.isEdited()) {
+    public @Nullable Path truncateAndSaveRemovedRecords(long journalPosition) throws IOException {
+        var manifest = Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName());
+        var truncationSearch = CutSearch.atPosition(journalPosition, IGNORING_SINK);
+        var aofReader = new AofWalk(disk, config, manifest, truncationSearch);
+        aofReader.readAllFiles();
+        if (aofReader.tornTail() != null || aofReader.wasExternallyEdited()) {
             throw new JournalException("%s was edited or not written to its end: it was not truncated at position %d"
-                    .formatted(config.appendDirectoryPath(), offset));
+                    .formatted(config.aofDirectoryPath(), journalPosition));
         }
-        if (offset == walk.position()) {
+        if (journalPosition == aofReader.journalPosition()) {
             return null;
         }
-        var place = search.cutPlace();
-        if (place == null) {
+        var truncationPoint = truncationSearch.truncationPoint();
+        if (truncationPoint == null) {
             throw new JournalException("%s has no record that begins at position %d: the file was not truncated"
-                    .formatted(config.appendDirectoryPath(), offset));
+                    .formatted(config.aofDirectoryPath(), journalPosition));
         }
-        var saved = config.directory()
-                .resolve("cut-%d-%d-%d.aof".formatted(walk.epochs().epochAt(offset), offset, walk.position()));
-        saveRemovedRecords(saved, manifest, place);
-        truncateFiles(manifest, place);
-        return saved;
+        var removedRecordsPath = config.dataDirectory()
+                .resolve("cut-%d-%d-%d.aof"
+                        .formatted(
+                                aofReader.epochHistory().epochAt(journalPosition),
+                                journalPosition,
+                                aofReader.journalPosition()));
+        saveRemovedRecords(removedRecordsPath, manifest, truncationPoint);
+        truncateFiles(manifest, truncationPoint);
+        return removedRecordsPath;
     }
 
-    private void saveRemovedRecords(Path saved, Manifest manifest, CutSearch.Place place) throws IOException {
-        var temporaryPath = saved.resolveSibling(Manifest.TEMPORARY_PREFIX + saved.getFileName());
+    private void saveRemovedRecords(Path removedRecordsPath, Manifest manifest, CutSearch.Place truncationPoint)
+            throws IOException {
+        var temporaryPath =
+                removedRecordsPath.resolveSibling(Manifest.TEMPORARY_PREFIX + removedRecordsPath.getFileName());
         disk.delete(temporaryPath);
         try (var out = disk.openForAppend(temporaryPath)) {
-            var db = Integer.toString(place.db());
+            var db = Integer.toString(truncationPoint.db());
             out.writeAll("*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n".formatted(db.length(), db));
-            int first = manifest.increments().indexOf(place.file());
-            for (var entry :
-                    manifest.increments().subList(first, manifest.increments().size())) {
-                long from = entry.equals(place.file()) ? place.fileOffset() : 0;
-                disk.copy(config.appendDirectoryPath().resolve(entry.name()), from, Long.MAX_VALUE, out);
+            int firstFileIndex = manifest.incrementalFiles().indexOf(truncationPoint.file());
+            for (var entry : manifest.incrementalFiles()
+                    .subList(firstFileIndex, manifest.incrementalFiles().size())) {
+                long startOffset = entry.equals(truncationPoint.file()) ? truncationPoint.fileOffset() : 0;
+                disk.copy(config.aofDirectoryPath().resolve(entry.name()), startOffset, Long.MAX_VALUE, out);
             }
             out.sync();
         } catch (IOException e) {
             disk.delete(temporaryPath);
             throw e;
         }
-        disk.rename(temporaryPath, saved);
-        disk.syncDirectory(config.directory());
+        disk.rename(temporaryPath, removedRecordsPath);
+        disk.syncDirectory(config.dataDirectory());
     }
 
-    private void truncateFiles(Manifest manifest, CutSearch.Place place) throws IOException {
-        var shorter = manifest.upToIncrement(place.file());
-        if (!shorter.obsoleteFiles().isEmpty()) {
-            shorter.save(disk, config.appendDirectoryPath(), config.appendFileName());
-            var ignored = shorter.deleteObsoleteFiles(disk, config.appendDirectoryPath(), config.appendFileName());
+    private void truncateFiles(Manifest manifest, CutSearch.Place truncationPoint) throws IOException {
+        var truncatedManifest = manifest.upToIncrementalFile(truncationPoint.file());
+        if (!truncatedManifest.obsoleteFiles().isEmpty()) {
+            truncatedManifest.save(disk, config.aofDirectoryPath(), config.aofFileName());
+            var ignored = truncatedManifest.deleteObsoleteFiles(disk, config.aofDirectoryPath(), config.aofFileName());
         }
-        var path = config.appendDirectoryPath().resolve(place.file().name());
-        disk.truncateAndAppend(path, place.keptBytes(), place.cutLine());
+        var path = config.aofDirectoryPath().resolve(truncationPoint.file().name());
+        disk.truncateAndAppend(path, truncationPoint.keptFileBytes(), truncationPoint.truncationLine());
     }
 }

@@ -28,97 +28,99 @@ public final class AofTruncatedCopy {
     /// The result of a copy.
     ///
     /// @param endPosition the position of the first record that was left out, or the end of the log
-    /// @param isWholeLog whether nothing was left out
+    /// @param hasCopiedEverything whether nothing was left out
     /// @param commandCount the number of commands that were copied after the snapshot
-    public record Made(long endPosition, boolean isWholeLog, long commandCount) {}
+    public record Made(long endPosition, boolean hasCopiedEverything, long commandCount) {}
 
     /// Copies everything before a position.
     ///
-    /// @param offset a record's boundary. Damage after the batch that contains it does not matter
+    /// @param journalPosition a record's boundary. Damage after the batch that contains it does not matter
     /// @throws JournalException if nothing was copied, because there is no such boundary, or because data before it
     ///     is damaged or edited
-    public Made copyUpToPosition(long offset) throws IOException {
-        var search = CutSearch.atPositionIgnoringLaterDamage(offset, baseSink);
-        var walk = walkSourceLog(search);
-        if (search.cutPlace() == null && walk.position() != offset) {
+    public Made copyUpToPosition(long journalPosition) throws IOException {
+        var search = CutSearch.atPositionIgnoringLaterDamage(journalPosition, baseSink);
+        var aofReader = readSourceFiles(search);
+        if (search.truncationPoint() == null && aofReader.journalPosition() != journalPosition) {
             throw new JournalException("%s has no record that begins at position %d: nothing is copied"
-                    .formatted(sourceConfig.appendDirectoryPath(), offset));
+                    .formatted(sourceConfig.aofDirectoryPath(), journalPosition));
         }
-        return copyUpToCut(search, walk);
+        return copyUpToTruncationPoint(search, aofReader);
     }
 
     /// Copies all commands up to the end of the given second, using the timestamps that `aof-timestamp-enabled` adds to
     /// the log.
     ///
-    /// @param second the time, in seconds since 1970
+    /// @param lastKeptUnixSecond the time, in seconds since 1970
     /// @throws JournalException if nothing was copied: the log has no timestamps or begins later; the clock was set
     ///     back, so that the log passes this second more than once; or data before that point is damaged or edited
-    public Made copyUpToSecond(long second) throws IOException {
-        var search = CutSearch.afterSecond(second, baseSink);
-        var walk = walkSourceLog(search);
+    public Made copyUpToSecond(long lastKeptUnixSecond) throws IOException {
+        var search = CutSearch.afterSecond(lastKeptUnixSecond, baseSink);
+        var aofReader = readSourceFiles(search);
         if (search.firstTimestampSeconds() < 0) {
             throw new JournalException("%s does not say when its commands were run: aof-timestamp-enabled was not on"
-                    .formatted(sourceConfig.appendDirectoryPath()));
+                    .formatted(sourceConfig.aofDirectoryPath()));
         }
-        if (search.cutPlace() != null) {
-            requireUnambiguousTime(second, search.cutPlace());
+        if (search.truncationPoint() != null) {
+            requireUnambiguousTime(lastKeptUnixSecond, search.truncationPoint());
         }
-        if (search.firstTimestampSeconds() > second) {
+        if (search.firstTimestampSeconds() > lastKeptUnixSecond) {
             throw new JournalException("%s has timestamps only from %s on: there is no earlier time to stop at"
-                    .formatted(
-                            sourceConfig.appendDirectoryPath(), Instant.ofEpochSecond(search.firstTimestampSeconds())));
+                    .formatted(sourceConfig.aofDirectoryPath(), Instant.ofEpochSecond(search.firstTimestampSeconds())));
         }
-        return copyUpToCut(search, walk);
+        return copyUpToTruncationPoint(search, aofReader);
     }
 
     /// Throws if the log passes the given second more than once, because the clock was set back. Reads the rest of the
     /// log, up to any damage.
-    private void requireUnambiguousTime(long second, CutSearch.Place first) throws IOException {
-        var increments = readSourceManifest().increments();
-        var rest =
-                new Manifest(null, increments.subList(increments.indexOf(first.file()), increments.size()), List.of());
-        var ends = new TimestampPositions(second);
-        var walk =
-                new AofWalk(disk, sourceConfig, rest, ends).acceptingEditedFiles(); // it does not begin at position 0
+    private void requireUnambiguousTime(long lastKeptUnixSecond, CutSearch.Place firstTruncationPoint)
+            throws IOException {
+        var increments = readSourceManifest().incrementalFiles();
+        var remainingFiles = new Manifest(
+                null,
+                increments.subList(increments.indexOf(firstTruncationPoint.file()), increments.size()),
+                List.of());
+        var timestampCrossings = new TimestampPositions(lastKeptUnixSecond);
+        var walk = new AofWalk(disk, sourceConfig, remainingFiles, timestampCrossings)
+                .acceptingEditedFiles(); // it does not begin at position 0
         try {
             walk.readAllFiles();
         } catch (JournalException damaged) {
             // Damage after the first matching position does not matter.
         }
-        var found = ends.foundPositions();
-        if (!ends.isPastLimit()) {
-            found.add(walk.position() + " (the end)");
+        var candidatePositions = timestampCrossings.crossingDescriptions();
+        if (!timestampCrossings.isPastLimit()) {
+            candidatePositions.add(walk.journalPosition() + " (the end)");
         }
-        if (found.size() > 1) {
+        if (candidatePositions.size() > 1) {
             throw new JournalException(
                     "The clock was set back while %s was written, so the log passes %s more than once. Use --at with one of these positions: %s"
                             .formatted(
-                                    sourceConfig.appendDirectoryPath(),
-                                    Instant.ofEpochSecond(second),
-                                    String.join(", ", found)));
+                                    sourceConfig.aofDirectoryPath(),
+                                    Instant.ofEpochSecond(lastKeptUnixSecond),
+                                    String.join(", ", candidatePositions)));
         }
     }
 
-    private AofWalk walkSourceLog(CutSearch search) throws IOException {
-        requireEmptyDirectory(targetConfig.directory());
-        requireEmptyDirectory(targetConfig.appendDirectoryPath());
-        var walk = new AofWalk(disk, sourceConfig, readSourceManifest(), search);
+    private AofWalk readSourceFiles(CutSearch search) throws IOException {
+        requireEmptyDirectory(targetConfig.dataDirectory());
+        requireEmptyDirectory(targetConfig.aofDirectoryPath());
+        var aofReader = new AofWalk(disk, sourceConfig, readSourceManifest(), search);
         try {
-            walk.readAllFiles();
+            aofReader.readAllFiles();
         } catch (JournalException e) {
             throw new JournalException("%s Everything before position %d is intact."
-                    .formatted(e.getMessage(), walk.verifiedEndPosition()));
+                    .formatted(e.getMessage(), aofReader.verifiedEndPosition()));
         }
-        if (walk.isEdited()) {
+        if (aofReader.wasExternallyEdited()) {
             throw new JournalException("%s It has no valid positions; redis-check-aof can truncate such files."
-                    .formatted(walk.warnings().getFirst()));
+                    .formatted(aofReader.warnings().getFirst()));
         }
-        var torn = walk.tornTail();
-        if (torn != null && search.cutPlace() == null) {
+        var torn = aofReader.tornTail();
+        if (torn != null && search.truncationPoint() == null) {
             throw new JournalException("%s was not written to its end. Everything before position %d is intact."
-                    .formatted(torn.path(), walk.position()));
+                    .formatted(torn.path(), aofReader.journalPosition()));
         }
-        return walk;
+        return aofReader;
     }
 
     private void requireEmptyDirectory(Path directory) throws IOException {
@@ -128,41 +130,43 @@ public final class AofTruncatedCopy {
     }
 
     private Manifest readSourceManifest() throws IOException {
-        var manifest = Manifest.read(disk, sourceConfig.appendDirectoryPath(), sourceConfig.appendFileName());
+        var manifest = Manifest.read(disk, sourceConfig.aofDirectoryPath(), sourceConfig.aofFileName());
         if (manifest.isEmpty()) {
             throw new JournalException("%s has no %s: there is no log"
-                    .formatted(
-                            sourceConfig.appendDirectoryPath(), Manifest.fileNameFor(sourceConfig.appendFileName())));
+                    .formatted(sourceConfig.aofDirectoryPath(), Manifest.fileNameFor(sourceConfig.aofFileName())));
         }
         return manifest;
     }
 
-    private Made copyUpToCut(CutSearch search, AofWalk walk) throws IOException {
-        var place = search.cutPlace();
-        var all = readSourceManifest();
-        var kept = place == null ? all : all.upToIncrement(place.file());
-        disk.createDirectories(targetConfig.appendDirectoryPath());
-        if (kept.base() != null) {
-            copyFilePrefix(kept.base(), Long.MAX_VALUE, "");
+    private Made copyUpToTruncationPoint(CutSearch search, AofWalk aofReader) throws IOException {
+        var truncationPoint = search.truncationPoint();
+        var sourceManifest = readSourceManifest();
+        var copiedManifest =
+                truncationPoint == null ? sourceManifest : sourceManifest.upToIncrementalFile(truncationPoint.file());
+        disk.createDirectories(targetConfig.aofDirectoryPath());
+        if (copiedManifest.baseFile() != null) {
+            copyFilePrefix(copiedManifest.baseFile(), Long.MAX_VALUE, "");
         }
-        for (var increment : kept.increments()) {
-            if (place != null && increment.equals(place.file())) {
-                copyFilePrefix(increment, place.keptBytes(), place.cutLine());
+        for (var increment : copiedManifest.incrementalFiles()) {
+            if (truncationPoint != null && increment.equals(truncationPoint.file())) {
+                copyFilePrefix(increment, truncationPoint.keptFileBytes(), truncationPoint.truncationLine());
             } else {
                 copyFilePrefix(increment, Long.MAX_VALUE, "");
             }
         }
-        disk.syncDirectory(targetConfig.appendDirectoryPath());
-        new Manifest(kept.base(), kept.increments(), List.of())
-                .save(disk, targetConfig.appendDirectoryPath(), targetConfig.appendFileName());
+        disk.syncDirectory(targetConfig.aofDirectoryPath());
+        new Manifest(copiedManifest.baseFile(), copiedManifest.incrementalFiles(), List.of())
+                .save(disk, targetConfig.aofDirectoryPath(), targetConfig.aofFileName());
         return new Made(
-                place == null ? walk.position() : place.journalPosition(), place == null, search.keptCommandCount());
+                truncationPoint == null ? aofReader.journalPosition() : truncationPoint.journalPosition(),
+                truncationPoint == null,
+                search.keptCommandCount());
     }
 
-    private void copyFilePrefix(Manifest.Entry file, long bytes, String lastLine) throws IOException {
-        try (var out = disk.openForAppend(targetConfig.appendDirectoryPath().resolve(file.name()))) {
-            disk.copy(sourceConfig.appendDirectoryPath().resolve(file.name()), 0, bytes, out);
-            out.writeAll(lastLine);
+    private void copyFilePrefix(Manifest.Entry file, long bytes, String lineToAppend) throws IOException {
+        try (var out = disk.openForAppend(targetConfig.aofDirectoryPath().resolve(file.name()))) {
+            disk.copy(sourceConfig.aofDirectoryPath().resolve(file.name()), 0, bytes, out);
+            out.writeAll(lineToAppend);
             out.sync();
         }
     }

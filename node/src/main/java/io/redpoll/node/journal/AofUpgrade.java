@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// The append-only file is converted as Redis 7 does it, so that either server can complete a conversion that the other
 /// began.
 public final class AofUpgrade {
-    private static final long FIRST_SEQUENCE = 1;
+    private static final long FIRST_FILE_SEQUENCE_NUMBER = 1;
 
     private final JournalConfig config;
     private final Disk disk;
@@ -31,60 +31,62 @@ public final class AofUpgrade {
     /// @return the old file that the base was made from; null if nothing was done
     /// @throws JournalException if there are files of a log, but no manifest
     public @Nullable Path createBaseFromOldFiles() throws IOException {
-        new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName()).finishInterruptedBaseInstall();
-        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
-        var old = config.directory().resolve(config.appendFileName());
-        var moved = config.appendDirectoryPath().resolve(config.appendFileName());
-        if (manifest.isEmpty() && disk.exists(old)) {
-            disk.createDirectories(config.appendDirectoryPath());
-            saveManifestWithBase(config.appendFileName());
-        } else if (!listsOnlyBase(manifest, config.appendFileName()) || disk.exists(moved) || !disk.exists(old)) {
-            return manifest.isEmpty() && disk.exists(rdbPath) ? copyRdb() : null;
+        new AofDirectory(disk, config.aofDirectoryPath(), config.aofFileName()).finishInterruptedBaseInstall();
+        var manifest = Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName());
+        var singleFileAofPath = config.dataDirectory().resolve(config.aofFileName());
+        var pathInAofDirectory = config.aofDirectoryPath().resolve(config.aofFileName());
+        if (manifest.isEmpty() && disk.exists(singleFileAofPath)) {
+            disk.createDirectories(config.aofDirectoryPath());
+            saveManifestWithBase(config.aofFileName());
+        } else if (!listsOnlyBase(manifest, config.aofFileName())
+                || disk.exists(pathInAofDirectory)
+                || !disk.exists(singleFileAofPath)) {
+            return manifest.isEmpty() && disk.exists(rdbPath) ? copyRdbAsBaseFile() : null;
         }
-        disk.rename(old, moved);
-        disk.syncDirectory(config.appendDirectoryPath());
-        disk.syncDirectory(config.directory());
-        return old;
+        disk.rename(singleFileAofPath, pathInAofDirectory);
+        disk.syncDirectory(config.aofDirectoryPath());
+        disk.syncDirectory(config.dataDirectory());
+        return singleFileAofPath;
     }
 
-    private static boolean listsOnlyBase(Manifest manifest, String base) {
-        return manifest.base() != null
-                && manifest.base().name().equals(base)
-                && manifest.increments().isEmpty();
+    private static boolean listsOnlyBase(Manifest manifest, String baseFileName) {
+        return manifest.baseFile() != null
+                && manifest.baseFile().name().equals(baseFileName)
+                && manifest.incrementalFiles().isEmpty();
     }
 
-    private void saveManifestWithBase(String base) throws IOException {
-        new Manifest(new Manifest.Entry(base, FIRST_SEQUENCE), List.of(), List.of())
-                .save(disk, config.appendDirectoryPath(), config.appendFileName());
+    private void saveManifestWithBase(String baseFileName) throws IOException {
+        new Manifest(new Manifest.Entry(baseFileName, FIRST_FILE_SEQUENCE_NUMBER), List.of(), List.of())
+                .save(disk, config.aofDirectoryPath(), config.aofFileName());
     }
 
     /// Copies the RDB file. The original stays, and the next snapshot replaces it.
-    private Path copyRdb() throws IOException {
+    private Path copyRdbAsBaseFile() throws IOException {
         new AofLoader(config, disk).requireNoDataFiles();
-        disk.createDirectories(config.appendDirectoryPath());
-        var to = config.appendDirectoryPath().resolve(rdbPath.getFileName());
-        disk.delete(to);
-        try (var file = disk.openForAppend(to)) {
+        disk.createDirectories(config.aofDirectoryPath());
+        var basePath = config.aofDirectoryPath().resolve(rdbPath.getFileName());
+        disk.delete(basePath);
+        try (var file = disk.openForAppend(basePath)) {
             disk.copy(rdbPath, 0, Long.MAX_VALUE, file);
             file.sync();
         } catch (IOException failed) {
-            linkRdb(to, failed);
+            linkRdb(basePath, failed);
         }
-        disk.syncDirectory(config.appendDirectoryPath());
-        saveManifestWithBase(to.getFileName().toString());
-        copiedRdbPath = to;
+        disk.syncDirectory(config.aofDirectoryPath());
+        saveManifestWithBase(basePath.getFileName().toString());
+        copiedRdbPath = basePath;
         return rdbPath;
     }
 
     /// A link needs no room on the disk. It is the second choice, because an operator who overwrites the RDB file in
     /// place then changes the base, too.
-    private void linkRdb(Path to, IOException copyFailure) throws IOException {
-        disk.delete(to);
+    private void linkRdb(Path basePath, IOException copyFailure) throws IOException {
+        disk.delete(basePath);
         try {
-            disk.link(rdbPath, to);
+            disk.link(rdbPath, basePath);
         } catch (IOException linkFailure) {
             throw new IOException(
-                    "Cannot copy " + rdbPath + " to " + to + ": " + copyFailure.getMessage()
+                    "Cannot copy " + rdbPath + " to " + basePath + ": " + copyFailure.getMessage()
                             + ". Make room for it, or start with appendonly no",
                     linkFailure);
         }
@@ -93,7 +95,7 @@ public final class AofUpgrade {
     /// Removes the copy of an RDB file that turned out to be unusable, so that the operator can replace the file.
     public void undoRdbCopy() throws IOException {
         if (copiedRdbPath != null) {
-            disk.delete(config.appendDirectoryPath().resolve(Manifest.fileNameFor(config.appendFileName())));
+            disk.delete(config.aofDirectoryPath().resolve(Manifest.fileNameFor(config.aofFileName())));
             disk.delete(copiedRdbPath);
         }
     }

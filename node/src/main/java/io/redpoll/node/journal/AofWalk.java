@@ -42,19 +42,19 @@ final class AofWalk {
     /// Matches the start of an RDB base that Redpoll wrote: the version, then our AUX field. The two dots match the
     /// length bytes of the field's name and value.
     private static final Pattern RDB_HEADER_PATTERN = Pattern.compile(
-            "^REDIS[0-9]{4}\\xfa." + Rewrite.AUX_FIELD_NAME + ".offset=([0-9]{1,18}) epoch=([0-9]{1,18})",
+            "^REDIS[0-9]{4}\\xfa." + Rewrite.RDB_AUX_FIELD_NAME + ".offset=([0-9]{1,18}) epoch=([0-9]{1,18})",
             Pattern.DOTALL);
 
     private static final int RDB_HEADER_BYTES_MAX = 128;
-    private static final String CUT_LINE_PREFIX = Annotation.LINE_PREFIX + Annotation.KIND_CUT + " ";
+    private static final String TRUNCATION_LINE_PREFIX = Annotation.LINE_PREFIX + Annotation.KIND_TRUNCATION + " ";
 
     /// Receives what the files contain.
     interface Visitor extends CommandSink {
-        /// Called when a record begins at byte `at` of an increment.
-        default void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {}
+        /// Called when a record begins at byte `fileOffset` of an increment.
+        default void onRecordStart(AofWalk walk, Manifest.Entry file, long fileOffset) {}
 
         /// Called with the time of the following commands, in seconds since 1970.
-        default void onTimestamp(long second) {}
+        default void onTimestamp(long unixSeconds) {}
 
         /// Whether to stop reading. Called between records.
         default boolean isDone(AofWalk walk) {
@@ -66,9 +66,9 @@ final class AofWalk {
     ///
     /// @param validBytes number of valid bytes
     /// @param tornBytes number of bytes after them
-    /// @param cutLine to be appended after the valid bytes; empty if none is needed
-    /// @param crc checksum that the next annotation continues
-    record Torn(Path path, long validBytes, long tornBytes, String cutLine, int crc) {}
+    /// @param truncationLine to be appended after the valid bytes; empty if none is needed
+    /// @param lastValidCrc checksum that the next annotation continues
+    record Torn(Path path, long validBytes, long tornBytes, String truncationLine, int lastValidCrc) {}
 
     private final Disk disk;
     private final JournalConfig config;
@@ -76,13 +76,13 @@ final class AofWalk {
     private final Visitor visitor;
     private final AnnotationChecksum checksum = new AnnotationChecksum();
 
-    private long position;
-    private EpochTable epochs = EpochTable.EMPTY;
+    private long journalPosition;
+    private EpochTable epochHistory = EpochTable.EMPTY;
     private long lastEpoch;
-    private boolean isEdited;
+    private boolean wasExternallyEdited;
     private @Nullable String firstExternalEdit;
     private boolean acceptsEditedFiles;
-    private final Set<Path> editedFiles = new LinkedHashSet<>();
+    private final Set<Path> externallyEditedFiles = new LinkedHashSet<>();
     private long commandCount;
     private final List<String> warnings = new ArrayList<>();
     private @Nullable Torn tornTail;
@@ -93,13 +93,13 @@ final class AofWalk {
     private Path filePath = Path.of("");
     private long fileAddress;
     private long fileBytes;
-    private boolean isInBase;
-    private boolean hasOurAnnotations;
+    private boolean isReadingBaseFile;
+    private boolean hasRedpollAnnotations;
     private boolean isBaseComplete;
     private boolean hasUnannotatedRecords;
 
     /// Whether it is an RDB file that [AofUpgrade] has made the base. A node without `appendonly` loads it as well.
-    private boolean isCopiedRdb;
+    private boolean isBaseCopiedFromRdb;
 
     // The state of the batch that is being read; `batchAnnotation` is null outside a batch.
     private @Nullable Annotation batchAnnotation;
@@ -107,9 +107,9 @@ final class AofWalk {
     private boolean batchHasRecords;
     private int verifiedBatchCount;
     private long verifiedEndPosition;
-    private int previousCrc;
-    private int lastCrc;
-    private long batchLineOffset;
+    private int previousBatchCrc;
+    private int lastBatchCrc;
+    private long batchHeaderOffset;
     private long batchContentOffset;
 
     AofWalk(Disk disk, JournalConfig config, Manifest manifest, Visitor visitor) {
@@ -126,13 +126,13 @@ final class AofWalk {
     }
 
     void readAllFiles() throws IOException {
-        if (manifest.base() != null) {
-            isInBase = true;
-            readFile(manifest.base());
-            isInBase = false;
-            verifiedEndPosition = position;
+        if (manifest.baseFile() != null) {
+            isReadingBaseFile = true;
+            readFile(manifest.baseFile());
+            isReadingBaseFile = false;
+            verifiedEndPosition = journalPosition;
         }
-        for (var increment : manifest.increments()) {
+        for (var increment : manifest.incrementalFiles()) {
             if (tornTail != null) {
                 throw corruptionError(
                         tornTail.validBytes(), "begins an incomplete record, but this is not the last file of the log");
@@ -146,18 +146,18 @@ final class AofWalk {
 
     private void readFile(Manifest.Entry entry) throws IOException {
         fileEntry = entry;
-        filePath = config.appendDirectoryPath().resolve(entry.name());
+        filePath = config.aofDirectoryPath().resolve(entry.name());
         if (!disk.exists(filePath)) {
             throw new JournalException(
                     "%s is named in the manifest, but missing. Restore it from a copy or from another node."
                             .formatted(filePath));
         }
-        hasOurAnnotations = false;
+        hasRedpollAnnotations = false;
         isBaseComplete = false;
         hasUnannotatedRecords = false;
-        isCopiedRdb = false;
+        isBaseCopiedFromRdb = false;
         batchAnnotation = null;
-        lastCrc = 0;
+        lastBatchCrc = 0;
         selectedDb = 0;
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(filePath, arena);
@@ -180,146 +180,150 @@ final class AofWalk {
 
     /// Reads a snapshot at the start of the file. Returns where the commands after it begin.
     private long readRdbPreamble() throws IOException {
-        if (!isInBase) {
+        if (!isReadingBaseFile) {
             throw corruptionError(0, "begins an RDB file, which only a base may be");
         }
-        long end = readSnapshot();
-        isCopiedRdb = end == fileBytes && !fileEntry.name().startsWith(config.appendFileName());
-        var mark = RDB_HEADER_PATTERN.matcher(textAt(0, Math.min(fileBytes, RDB_HEADER_BYTES_MAX)));
-        if (mark.find()) {
-            hasOurAnnotations = true;
+        long endOffset = readSnapshot();
+        isBaseCopiedFromRdb = endOffset == fileBytes && !fileEntry.name().startsWith(config.aofFileName());
+        var headerMatcher = RDB_HEADER_PATTERN.matcher(textAt(0, Math.min(fileBytes, RDB_HEADER_BYTES_MAX)));
+        if (headerMatcher.find()) {
+            hasRedpollAnnotations = true;
             isBaseComplete = true; // the end of the snapshot was found
-            position = Long.parseLong(mark.group(1));
-            lastEpoch = Math.max(lastEpoch, Long.parseLong(mark.group(2)));
-            if (end < fileBytes) {
-                refuseUnlessEditAccepted(end, "comes after the end of the RDB file");
+            journalPosition = Long.parseLong(headerMatcher.group(1));
+            lastEpoch = Math.max(lastEpoch, Long.parseLong(headerMatcher.group(2)));
+            if (endOffset < fileBytes) {
+                refuseUnlessEditAccepted(endOffset, "comes after the end of the RDB file");
             }
         }
-        return end;
+        return endOffset;
     }
 
     private long readSnapshot() throws IOException {
         try {
             return visitor.loadSnapshot(filePath, fileAddress, fileBytes);
         } catch (IOException e) {
-            if (manifest.increments().isEmpty()) {
+            if (manifest.incrementalFiles().isEmpty()) {
                 throw e; // an RDB file that has only just become the base
             }
             throw new IOException(
                     "%s (`%s` accepts only edited commands. To load an RDB file that you edited on purpose, start once with rdbchecksum no.)"
                             .formatted(
                                     e.getMessage(),
-                                    AofEdits.acceptCommandLine(config.appendDirectoryPath(), config.appendFileName())),
+                                    AofEdits.acceptCommandLine(config.aofDirectoryPath(), config.aofFileName())),
                     e);
         }
     }
 
-    private String textAt(long at, long length) {
-        return new String(new Slice().point(fileAddress + at, (int) length).toBytes(), StandardCharsets.ISO_8859_1);
+    private String textAt(long fileOffset, long length) {
+        return new String(
+                new Slice().point(fileAddress + fileOffset, (int) length).toBytes(), StandardCharsets.ISO_8859_1);
     }
 
-    private void readRecords(long from) throws IOException {
+    private void readRecords(long startOffset) throws IOException {
         var cursor = new RespCursor(fileAddress, fileBytes, visitor::argumentCountToKeep);
-        long at = from;
-        while (at < fileBytes && tornTail == null && !visitor.isDone(this)) {
-            at = Memory.getByte(fileAddress + at) == '#' ? readComment(at) : readRecord(cursor, at);
+        long fileOffset = startOffset;
+        while (fileOffset < fileBytes && tornTail == null && !visitor.isDone(this)) {
+            fileOffset = Memory.getByte(fileAddress + fileOffset) == '#'
+                    ? readComment(fileOffset)
+                    : readRecord(cursor, fileOffset);
         }
-        if (tornTail == null && at == fileBytes) {
+        if (tornTail == null && fileOffset == fileBytes) {
             handleEndOfFile();
         }
     }
 
-    private long readRecord(RespCursor cursor, long at) throws IOException {
-        long end = cursor.readCommand(at);
-        if (end < 0) {
-            return handleBrokenRecord(cursor, at, at, end);
+    private long readRecord(RespCursor cursor, long fileOffset) throws IOException {
+        long endOffset = cursor.readCommand(fileOffset);
+        if (endOffset < 0) {
+            return handleBrokenRecord(cursor, fileOffset, fileOffset, endOffset);
         }
         if (cursor.isCommand("SELECT", 2)) {
-            applySelect(cursor, at);
+            applySelect(cursor, fileOffset);
         } else if (cursor.isCommand("MULTI", 1)) {
-            return readTransaction(cursor, at, end);
+            return readTransaction(cursor, fileOffset, endOffset);
         } else {
-            beginRecord(at);
-            deliverCommand(cursor, at);
-            advancePosition(end - at);
+            beginRecord(fileOffset);
+            deliverCommand(cursor, fileOffset);
+            advancePosition(endOffset - fileOffset);
         }
-        return end;
+        return endOffset;
     }
 
-    private void deliverCommand(RespCursor cursor, long at) throws IOException {
+    private void deliverCommand(RespCursor cursor, long fileOffset) throws IOException {
         try {
             visitor.onCommand(selectedDb, cursor.arguments(), cursor.argumentCount());
         } catch (IllegalArgumentException e) {
             throw new JournalException(
                     "Cannot run a command of the append-only file %s, at byte %d: %s. The node does not start with a part of its data. If a module or a newer version wrote the command, start that version with the same modules. %s"
-                            .formatted(filePath, at, e.getMessage(), repairAdvice()));
+                            .formatted(filePath, fileOffset, e.getMessage(), repairAdvice()));
         }
         commandCount++;
     }
 
-    private void beginRecord(long at) {
-        if (!isInBase) {
+    private void beginRecord(long fileOffset) {
+        if (!isReadingBaseFile) {
             if (batchAnnotation == null && !hasUnannotatedRecords) {
                 hasUnannotatedRecords = true;
-                markEdited(at, "begins records that no annotation announced");
+                noteExternalEdit(fileOffset, "begins records that no annotation announced");
             }
-            visitor.onRecordStart(this, fileEntry, at);
+            visitor.onRecordStart(this, fileEntry, fileOffset);
             batchHasRecords = true;
         }
     }
 
     private void advancePosition(long payloadBytes) {
-        if (!isInBase) {
-            position += Frame.sizeForPayload((int) payloadBytes);
+        if (!isReadingBaseFile) {
+            journalPosition += Frame.frameBytesForPayload((int) payloadBytes);
         }
     }
 
-    private void applySelect(RespCursor cursor, long at) throws IOException {
-        var number = cursor.arguments()[1];
-        if (!number.isLong() || number.toLong() < 0 || number.toLong() >= KeyspaceConfig.DATABASES_MAX) {
-            throw corruptionError(at, "selects no database");
+    private void applySelect(RespCursor cursor, long fileOffset) throws IOException {
+        var dbArgument = cursor.arguments()[1];
+        if (!dbArgument.isLong() || dbArgument.toLong() < 0 || dbArgument.toLong() >= KeyspaceConfig.DATABASES_MAX) {
+            throw corruptionError(fileOffset, "selects no database");
         }
-        selectedDb = (int) number.toLong();
+        selectedDb = (int) dbArgument.toLong();
     }
 
     /// Finds the end of a transaction first, so that the visitor receives either all of it or nothing.
-    private long readTransaction(RespCursor cursor, long at, long bodyStart) throws IOException {
-        long last = bodyStart;
+    private long readTransaction(RespCursor cursor, long fileOffset, long bodyStart) throws IOException {
+        long commandOffset = bodyStart;
         while (true) {
-            if (last < fileBytes && Memory.getByte(fileAddress + last) == '#') {
-                long line = lineEnd(last);
-                if (line < 0) {
-                    return handleIncompleteTail(at);
+            if (commandOffset < fileBytes && Memory.getByte(fileAddress + commandOffset) == '#') {
+                long lineEndOffset = findLineEndOffset(commandOffset);
+                if (lineEndOffset < 0) {
+                    return handleIncompleteTail(fileOffset);
                 }
-                last = line;
+                commandOffset = lineEndOffset;
                 continue;
             }
-            long next = cursor.readCommand(last);
-            if (next < 0) {
-                return handleBrokenRecord(cursor, at, last, next);
+            long nextOffset = cursor.readCommand(commandOffset);
+            if (nextOffset < 0) {
+                return handleBrokenRecord(cursor, fileOffset, commandOffset, nextOffset);
             }
             if (cursor.isCommand("EXEC", 1)) {
-                deliverTransaction(cursor, at, bodyStart, last);
-                return next;
+                deliverTransaction(cursor, fileOffset, bodyStart, commandOffset);
+                return nextOffset;
             }
-            last = next;
+            commandOffset = nextOffset;
         }
     }
 
-    private void deliverTransaction(RespCursor cursor, long at, long bodyStart, long bodyEnd) throws IOException {
-        beginRecord(at);
+    private void deliverTransaction(RespCursor cursor, long fileOffset, long bodyStart, long bodyEnd)
+            throws IOException {
+        beginRecord(fileOffset);
         visitor.onTransactionStart(selectedDb);
-        for (long next = bodyStart; next < bodyEnd; ) {
-            if (Memory.getByte(fileAddress + next) == '#') {
-                next = lineEnd(next);
+        for (long nextOffset = bodyStart; nextOffset < bodyEnd; ) {
+            if (Memory.getByte(fileAddress + nextOffset) == '#') {
+                nextOffset = findLineEndOffset(nextOffset);
                 continue;
             }
-            long command = next;
-            next = cursor.readCommand(next);
+            long commandOffset = nextOffset;
+            nextOffset = cursor.readCommand(nextOffset);
             if (cursor.isCommand("SELECT", 2)) {
-                applySelect(cursor, command);
+                applySelect(cursor, commandOffset);
             } else {
-                deliverCommand(cursor, command);
+                deliverCommand(cursor, commandOffset);
             }
         }
         visitor.onTransactionEnd();
@@ -330,354 +334,373 @@ final class AofWalk {
 
     /// Handles a command that cannot be read: treats the file as torn, or throws if it is corrupt.
     ///
-    /// @param at where the record begins
-    /// @param command where the unreadable command of that record begins
-    private long handleBrokenRecord(RespCursor cursor, long at, long command, long result) throws IOException {
-        if (result == RespCursor.INCOMPLETE) {
-            return handleIncompleteTail(at);
+    /// @param fileOffset where the record begins
+    /// @param commandOffset where the unreadable command of that record begins
+    private long handleBrokenRecord(RespCursor cursor, long fileOffset, long commandOffset, long parseErrorCode)
+            throws IOException {
+        if (parseErrorCode == RespCursor.RESULT_INCOMPLETE) {
+            return handleIncompleteTail(fileOffset);
         }
-        if (!isInBase && endsInZeros(command)) {
-            return handleZeroFilledTail(at);
+        if (!isReadingBaseFile && endsInZeros(commandOffset)) {
+            return handleZeroFilledTail(fileOffset);
         }
         throw corruptionError(cursor.errorOffset(), "is not valid at this point of a command");
     }
 
     /// Whether the command is valid up to some byte, and the rest of the file is zeros. This happens if the file's new
     /// length reached the disk, but its last bytes did not.
-    private boolean endsInZeros(long command) {
-        long end = trailingZerosOffset();
-        return end < fileBytes
-                && new RespCursor(fileAddress, end, _ -> 0).readCommand(command) == RespCursor.INCOMPLETE;
+    private boolean endsInZeros(long commandOffset) {
+        long endOffset = trailingZerosOffset();
+        return endOffset < fileBytes
+                && new RespCursor(fileAddress, endOffset, _ -> 0).readCommand(commandOffset)
+                        == RespCursor.RESULT_INCOMPLETE;
     }
 
-    private long handleZeroFilledTail(long at) throws IOException {
-        if (batchAnnotation != null && at >= batchContentOffset + batchAnnotation.numberValue("bytes")) {
-            finishBatch(at);
+    private long handleZeroFilledTail(long fileOffset) throws IOException {
+        if (batchAnnotation != null && fileOffset >= batchContentOffset + batchAnnotation.numericAttribute("bytes")) {
+            finishBatch(fileOffset);
         }
-        return markTornAt(at);
+        return recordTornTailAt(fileOffset);
     }
 
     private long trailingZerosOffset() {
-        long end = fileBytes;
-        while (end > 0 && Memory.getByte(fileAddress + end - 1) == 0) {
-            end--;
+        long endOffset = fileBytes;
+        while (endOffset > 0 && Memory.getByte(fileAddress + endOffset - 1) == 0) {
+            endOffset--;
         }
-        return end;
+        return endOffset;
     }
 
-    /// Treats the file as truncated, because the bytes from `at` on are not complete.
-    private long handleIncompleteTail(long at) throws IOException {
+    /// Treats the file as truncated, because the bytes from `fileOffset` on are not complete.
+    private long handleIncompleteTail(long fileOffset) throws IOException {
         if (batchAnnotation != null) {
-            long announcedEnd = batchContentOffset + batchAnnotation.numberValue("bytes");
-            if (at < announcedEnd && announcedEnd <= fileBytes && !endsInPartialCutLine(at)) {
-                throw corruptionError(at, "begins a record that is longer than the bytes announced before it");
+            long announcedEnd = batchContentOffset + batchAnnotation.numericAttribute("bytes");
+            if (fileOffset < announcedEnd && announcedEnd <= fileBytes && !endsInPartialTruncationLine(fileOffset)) {
+                throw corruptionError(fileOffset, "begins a record that is longer than the bytes announced before it");
             }
-            if (at >= announcedEnd) {
-                finishBatch(at);
+            if (fileOffset >= announcedEnd) {
+                finishBatch(fileOffset);
             }
         }
-        if (isInBase && !hasOurAnnotations && manifest.increments().isEmpty()) {
-            markEdited(
+        if (isReadingBaseFile
+                && !hasRedpollAnnotations
+                && manifest.incrementalFiles().isEmpty()) {
+            noteExternalEdit(
                     0,
                     "begins a file without annotations"); // by Redis 6: such a file stays in use until it is converted
-        } else if (isInBase) {
-            throw corruptionError(at, "begins an incomplete record, but a base file is never truncated");
+        } else if (isReadingBaseFile) {
+            throw corruptionError(fileOffset, "begins an incomplete record, but a base file is never truncated");
         }
-        return markTornAt(at);
+        return recordTornTailAt(fileOffset);
     }
 
     /// Whether the file ends in the middle of a cut line: the power failed again while a torn end was being repaired.
-    private boolean endsInPartialCutLine(long at) {
-        for (int i = 0; i < CUT_LINE_PREFIX.length() && at + i < fileBytes; i++) {
-            if (Memory.getByte(fileAddress + at + i) != CUT_LINE_PREFIX.charAt(i)) {
-                return i > 0 && trailingZerosOffset() <= at + i;
+    private boolean endsInPartialTruncationLine(long fileOffset) {
+        for (int i = 0; i < TRUNCATION_LINE_PREFIX.length() && fileOffset + i < fileBytes; i++) {
+            if (Memory.getByte(fileAddress + fileOffset + i) != TRUNCATION_LINE_PREFIX.charAt(i)) {
+                return i > 0 && trailingZerosOffset() <= fileOffset + i;
             }
         }
         return true;
     }
 
-    private long markTornAt(long at) throws IOException {
-        if (batchAnnotation != null && hasCutLineInsideRecord(at)) {
+    private long recordTornTailAt(long fileOffset) throws IOException {
+        if (batchAnnotation != null && hasTruncationLineInsideRecord(fileOffset)) {
             refuseUnlessEditAccepted(
-                    batchLineOffset,
+                    batchHeaderOffset,
                     "begins a batch that was cut off earlier, and whose records no longer end at the cut");
         }
-        tornTail = describeTornTail(at);
+        tornTail = describeTornTail(fileOffset);
         return fileBytes;
     }
 
     /// Whether the batch has a cut line that was read as part of a record. A batch that was cut off announces bytes
     /// that are missing, so a damaged length in it would otherwise make all later batches look like one torn
     /// record.
-    private boolean hasCutLineInsideRecord(long tornAt) {
-        var prefix = Annotation.cutLinePrefix(lastCrc);
-        for (long at = batchContentOffset; at + prefix.length() <= fileBytes; at++) {
-            if (at != tornAt
-                    && Memory.getByte(fileAddress + at) == '#'
-                    && textAt(at, prefix.length()).equals(prefix)) {
+    private boolean hasTruncationLineInsideRecord(long tornTailOffset) {
+        var prefix = Annotation.truncationLinePrefix(lastBatchCrc);
+        for (long fileOffset = batchContentOffset; fileOffset + prefix.length() <= fileBytes; fileOffset++) {
+            if (fileOffset != tornTailOffset
+                    && Memory.getByte(fileAddress + fileOffset) == '#'
+                    && textAt(fileOffset, prefix.length()).equals(prefix)) {
                 return true;
             }
         }
         return false;
     }
 
-    private Torn describeTornTail(long at) {
+    private Torn describeTornTail(long fileOffset) {
         if (batchAnnotation == null) {
-            return new Torn(filePath, at, fileBytes - at, "", lastCrc);
+            return new Torn(filePath, fileOffset, fileBytes - fileOffset, "", lastBatchCrc);
         }
-        if (at == batchContentOffset) {
-            return new Torn(filePath, batchLineOffset, fileBytes - batchLineOffset, "", previousCrc);
+        if (fileOffset == batchContentOffset) {
+            return new Torn(filePath, batchHeaderOffset, fileBytes - batchHeaderOffset, "", previousBatchCrc);
         }
-        return new Torn(filePath, at, fileBytes - at, cutLine(at), cutCrc(at));
+        return new Torn(
+                filePath,
+                fileOffset,
+                fileBytes - fileOffset,
+                truncationLineAt(fileOffset),
+                truncationCrcAt(fileOffset));
     }
 
     private void handleEndOfFile() throws IOException {
-        var last = batchAnnotation;
-        if (last != null && isLastBatchTorn(last)) {
-            markTornAt(fileBytes);
+        var lastBatchHeader = batchAnnotation;
+        if (lastBatchHeader != null && isLastBatchTorn(lastBatchHeader)) {
+            recordTornTailAt(fileBytes);
             return;
         }
         finishBatch(fileBytes);
-        if (isInBase && hasOurAnnotations && !isBaseComplete) {
+        if (isReadingBaseFile && hasRedpollAnnotations && !isBaseComplete) {
             refuseUnlessEditAccepted(fileBytes, "is the end of the base, which has no last line");
         }
-        if (!hasOurAnnotations && isCopiedRdb) {
+        if (!hasRedpollAnnotations && isBaseCopiedFromRdb) {
             markPositionsUnreliable(filePath + " is the copy of an RDB file, without annotations");
-        } else if (!hasOurAnnotations && !hasUnannotatedRecords && fileBytes > 0) {
-            markEdited(0, "begins a file without annotations");
+        } else if (!hasRedpollAnnotations && !hasUnannotatedRecords && fileBytes > 0) {
+            noteExternalEdit(0, "begins a file without annotations");
         }
     }
 
     /// Whether the last batch of the log lacks bytes. It does not if its checksum shows that only the announced number
     /// is wrong.
-    private boolean isLastBatchTorn(Annotation last) {
-        long present = fileBytes - batchContentOffset;
-        if (present >= last.numberValue("bytes")
-                || !fileEntry.equals(manifest.increments().getLast())) {
+    private boolean isLastBatchTorn(Annotation lastBatchHeader) {
+        long presentBytes = fileBytes - batchContentOffset;
+        if (presentBytes >= lastBatchHeader.numericAttribute("bytes")
+                || !fileEntry.equals(manifest.incrementalFiles().getLast())) {
             return false;
         }
-        var line = Annotation.batchLineWithoutCrc(last.numberValue("offset"), last.numberValue("epoch"), present);
-        return checksum.startAfter(previousCrc)
+        var line = Annotation.batchLineWithoutCrc(
+                lastBatchHeader.numericAttribute("offset"), lastBatchHeader.numericAttribute("epoch"), presentBytes);
+        return checksum.resetChainedTo(previousBatchCrc)
                         .add(line)
-                        .add(fileAddress + batchContentOffset, present)
+                        .add(fileAddress + batchContentOffset, presentBytes)
                         .value()
-                != lastCrc;
+                != lastBatchCrc;
     }
 
-    private long lineEnd(long at) {
-        long bound = Math.min(fileBytes, at + Annotation.LINE_BYTES_MAX);
-        for (long next = at; next < bound; next++) {
-            if (Memory.getByte(fileAddress + next) == '\n') {
-                return next + 1;
+    private long findLineEndOffset(long fileOffset) {
+        long searchLimitOffset = Math.min(fileBytes, fileOffset + Annotation.LINE_BYTES_MAX);
+        for (long nextOffset = fileOffset; nextOffset < searchLimitOffset; nextOffset++) {
+            if (Memory.getByte(fileAddress + nextOffset) == '\n') {
+                return nextOffset + 1;
             }
         }
-        return bound == fileBytes ? RespCursor.INCOMPLETE : bound;
+        return searchLimitOffset == fileBytes ? RespCursor.RESULT_INCOMPLETE : searchLimitOffset;
     }
 
-    private long readComment(long at) throws IOException {
-        long end = lineEnd(at);
-        if (end == RespCursor.INCOMPLETE) {
-            return handleIncompleteTail(at);
+    private long readComment(long fileOffset) throws IOException {
+        long endOffset = findLineEndOffset(fileOffset);
+        if (endOffset == RespCursor.RESULT_INCOMPLETE) {
+            return handleIncompleteTail(fileOffset);
         }
-        if (Memory.getByte(fileAddress + end - 1) != '\n') {
-            if (!isInBase && trailingZerosOffset() < end) {
-                return handleZeroFilledTail(at);
+        if (Memory.getByte(fileAddress + endOffset - 1) != '\n') {
+            if (!isReadingBaseFile && trailingZerosOffset() < endOffset) {
+                return handleZeroFilledTail(fileOffset);
             }
-            throw corruptionError(at, "begins a line of more than " + Annotation.LINE_BYTES_MAX + " bytes");
+            throw corruptionError(fileOffset, "begins a line of more than " + Annotation.LINE_BYTES_MAX + " bytes");
         }
-        var line = Annotation.parse(fileAddress + at, (int) (end - at));
+        var line = Annotation.parse(fileAddress + fileOffset, (int) (endOffset - fileOffset));
         if (line == null) {
-            long second = Annotation.parseTimestampSeconds(fileAddress + at, (int) (end - at));
-            if (second >= 0) {
-                visitor.onTimestamp(second);
-            } else if (hasOurAnnotations || Annotation.looksLikeAnnotation(textAt(at, end - at))) {
-                refuseUnlessEditAccepted(at, "begins an annotation that cannot be read");
+            long unixSeconds =
+                    Annotation.parseTimestampSeconds(fileAddress + fileOffset, (int) (endOffset - fileOffset));
+            if (unixSeconds >= 0) {
+                visitor.onTimestamp(unixSeconds);
+            } else if (hasRedpollAnnotations
+                    || Annotation.looksLikeAnnotation(textAt(fileOffset, endOffset - fileOffset))) {
+                refuseUnlessEditAccepted(fileOffset, "begins an annotation that cannot be read");
             }
             // A file of another server may have any other comment.
-            return end;
+            return endOffset;
         }
         switch (line.kind()) {
-            case Annotation.KIND_BATCH -> beginBatch(line, at, end);
-            case Annotation.KIND_CUT -> handleCutLine(line, at, end);
-            case Annotation.KIND_HISTORY -> handleHistoryLine(line, at);
-            case Annotation.KIND_EPOCH -> handleEpochLine(line, at);
-            case Annotation.KIND_NOOP -> handleNoopLine(line, at);
-            case Annotation.KIND_BASE -> handleBaseLine(line, at);
-            case Annotation.KIND_END -> handleEndLine(line, at, end);
-            default -> refuseUnlessEditAccepted(at, "has an annotation of an unknown kind");
+            case Annotation.KIND_BATCH_HEADER -> beginBatch(line, fileOffset, endOffset);
+            case Annotation.KIND_TRUNCATION -> handleTruncationAnnotation(line, fileOffset, endOffset);
+            case Annotation.KIND_PAST_EPOCH -> handlePastEpochAnnotation(line, fileOffset);
+            case Annotation.KIND_EPOCH_START -> handleEpochStartAnnotation(line, fileOffset);
+            case Annotation.KIND_NOOP -> handleNoopLine(line, fileOffset);
+            case Annotation.KIND_BASE_FILE_START -> handleBaseStartAnnotation(line, fileOffset);
+            case Annotation.KIND_BASE_FILE_END -> handleBaseEndAnnotation(line, fileOffset, endOffset);
+            default -> refuseUnlessEditAccepted(fileOffset, "has an annotation of an unknown kind");
         }
-        return end;
+        return endOffset;
     }
 
-    private void beginBatch(Annotation line, long at, long end) throws IOException {
-        finishBatch(at);
+    private void beginBatch(Annotation line, long fileOffset, long endOffset) throws IOException {
+        finishBatch(fileOffset);
         if (visitor.isDone(this)) {
             return;
         }
-        long offset = line.numberValue("offset");
-        if (isInBase
+        long batchPosition = line.numericAttribute("offset");
+        if (isReadingBaseFile
                 || line.crc() < 0
-                || offset < 0
-                || line.numberValue("bytes") < 0
-                || line.numberValue("epoch") < 0) {
-            throw corruptionError(at, "begins an annotation that cannot be read");
+                || batchPosition < 0
+                || line.numericAttribute("bytes") < 0
+                || line.numericAttribute("epoch") < 0) {
+            throw corruptionError(fileOffset, "begins an annotation that cannot be read");
         }
         if (hasUnannotatedRecords) {
-            refuseUnlessEditAccepted(at, "begins a batch after bytes that no annotation announced");
+            refuseUnlessEditAccepted(fileOffset, "begins a batch after bytes that no annotation announced");
             hasUnannotatedRecords = false;
         }
-        if (offset != position) {
-            refuseUnlessEditAccepted(at, "goes on at position " + offset + " where " + position + " was expected");
-            position = offset;
+        if (batchPosition != journalPosition) {
+            refuseUnlessEditAccepted(
+                    fileOffset, "goes on at position " + batchPosition + " where " + journalPosition + " was expected");
+            journalPosition = batchPosition;
         }
-        hasOurAnnotations = true;
+        hasRedpollAnnotations = true;
         batchAnnotation = line;
         batchHasRecords = false;
-        previousCrc = lastCrc;
-        lastCrc = (int) line.crc();
-        batchLineOffset = at;
-        batchContentOffset = end;
-        lastEpoch = Math.max(lastEpoch, line.numberValue("epoch"));
+        previousBatchCrc = lastBatchCrc;
+        lastBatchCrc = (int) line.crc();
+        batchHeaderOffset = fileOffset;
+        batchContentOffset = endOffset;
+        lastEpoch = Math.max(lastEpoch, line.numericAttribute("epoch"));
     }
 
     /// Checks the batch in progress, which ends here.
-    private void finishBatch(long end) throws IOException {
+    private void finishBatch(long endOffset) throws IOException {
         var line = batchAnnotation;
         if (line == null) {
             return;
         }
         batchAnnotation = null;
-        long announced = line.numberValue("bytes");
-        if (end - batchContentOffset < announced) {
+        long announcedBytes = line.numericAttribute("bytes");
+        if (endOffset - batchContentOffset < announcedBytes) {
             refuseUnlessEditAccepted(
-                    batchLineOffset,
-                    "announces " + announced + " bytes, but " + (end - batchContentOffset) + " follow");
-        } else if (checksumUpTo(batchContentOffset + announced).value() != lastCrc) {
+                    batchHeaderOffset,
+                    "announces " + announcedBytes + " bytes, but " + (endOffset - batchContentOffset) + " follow");
+        } else if (checksumUpTo(batchContentOffset + announcedBytes).value() != lastBatchCrc) {
             refuseUnlessEditAccepted(
-                    batchLineOffset, "begins a batch of " + announced + " bytes that do not match its checksum");
-        } else if (end - batchContentOffset > announced) {
+                    batchHeaderOffset, "begins a batch of " + announcedBytes + " bytes that do not match its checksum");
+        } else if (endOffset - batchContentOffset > announcedBytes) {
             hasUnannotatedRecords = true;
-            markEdited(batchContentOffset + announced, "begins records that no annotation announced");
+            noteExternalEdit(batchContentOffset + announcedBytes, "begins records that no annotation announced");
         } else {
             verifiedBatchCount++;
-            verifiedEndPosition = position;
+            verifiedEndPosition = journalPosition;
         }
     }
 
-    /// The checksum that the current batch would have if it ended at `end`.
-    private AnnotationChecksum checksumUpTo(long end) {
-        long prefix = batchContentOffset - batchLineOffset - Annotation.CRC_SUFFIX_BYTES;
-        return checksum.startAfter(previousCrc)
-                .add(fileAddress + batchLineOffset, prefix)
-                .add(fileAddress + batchContentOffset, end - batchContentOffset);
+    /// The checksum that the current batch would have if it ended at `endOffset`.
+    private AnnotationChecksum checksumUpTo(long endOffset) {
+        long headerBytesWithoutCrc = batchContentOffset - batchHeaderOffset - Annotation.CRC_SUFFIX_BYTES;
+        return checksum.resetChainedTo(previousBatchCrc)
+                .add(fileAddress + batchHeaderOffset, headerBytesWithoutCrc)
+                .add(fileAddress + batchContentOffset, endOffset - batchContentOffset);
     }
 
-    /// The annotation that marks the current batch as deliberately cut at `end`; empty outside a batch.
-    String cutLine(long end) {
+    /// The annotation that marks the current batch as deliberately cut at `endOffset`; empty outside a batch.
+    String truncationLineAt(long endOffset) {
         if (batchAnnotation == null) {
             return "";
         }
-        return Annotation.cutLineWithoutCrc(lastCrc, position) + "crc=" + AnnotationChecksum.toHex(cutCrc(end))
-                + "\r\n";
+        return Annotation.truncationLineWithoutCrc(lastBatchCrc, journalPosition) + "crc="
+                + AnnotationChecksum.toHex(truncationCrcAt(endOffset)) + "\r\n";
     }
 
-    private int cutCrc(long end) {
-        return checksumUpTo(end)
-                .add(Annotation.cutLineWithoutCrc(lastCrc, position))
+    private int truncationCrcAt(long endOffset) {
+        return checksumUpTo(endOffset)
+                .add(Annotation.truncationLineWithoutCrc(lastBatchCrc, journalPosition))
                 .value();
     }
 
-    private void handleCutLine(Annotation line, long at, long end) throws IOException {
-        if (batchAnnotation == null || line.numberValue("offset") != position) {
-            refuseUnlessEditAccepted(at, "has a cut line, although no batch was cut off here");
+    private void handleTruncationAnnotation(Annotation line, long fileOffset, long endOffset) throws IOException {
+        if (batchAnnotation == null || line.numericAttribute("offset") != journalPosition) {
+            refuseUnlessEditAccepted(fileOffset, "has a cut line, although no batch was cut off here");
         } else if (line.crc()
-                != (checksumUpTo(at)
-                                .add(fileAddress + at, end - at - Annotation.CRC_SUFFIX_BYTES)
+                != (checksumUpTo(fileOffset)
+                                .add(fileAddress + fileOffset, endOffset - fileOffset - Annotation.CRC_SUFFIX_BYTES)
                                 .value()
                         & 0xffffffffL)) {
-            refuseUnlessEditAccepted(at, "has a cut line whose checksum does not match the bytes before it");
+            refuseUnlessEditAccepted(fileOffset, "has a cut line whose checksum does not match the bytes before it");
         }
         batchAnnotation = null;
-        lastCrc = (int) line.crc();
+        lastBatchCrc = (int) line.crc();
     }
 
-    private void handleHistoryLine(Annotation line, long at) {
-        addEpoch(line, at, line.numberValue("offset") <= position);
+    private void handlePastEpochAnnotation(Annotation line, long fileOffset) {
+        addEpoch(line, fileOffset, line.numericAttribute("offset") <= journalPosition);
     }
 
-    private void handleEpochLine(Annotation line, long at) {
-        beginRecord(at);
-        addEpoch(line, at, line.numberValue("offset") == position);
-        advancePosition(Long.BYTES + line.coordinator().getBytes(StandardCharsets.UTF_8).length);
+    private void handleEpochStartAnnotation(Annotation line, long fileOffset) {
+        beginRecord(fileOffset);
+        addEpoch(line, fileOffset, line.numericAttribute("offset") == journalPosition);
+        advancePosition(Long.BYTES + line.epochCoordinator().getBytes(StandardCharsets.UTF_8).length);
     }
 
-    private void addEpoch(Annotation line, long at, boolean isOffsetValid) {
-        var start = new EpochTable.Start(line.numberValue("epoch"), line.numberValue("offset"), line.coordinator());
+    private void addEpoch(Annotation line, long fileOffset, boolean isOffsetValid) {
+        var start = new EpochTable.Start(
+                line.numericAttribute("epoch"), line.numericAttribute("offset"), line.epochCoordinator());
         lastEpoch = Math.max(lastEpoch, start.epoch());
-        if (epochs.starts().contains(start)) {
+        if (epochHistory.epochStarts().contains(start)) {
             return;
         }
-        var last = epochs.last();
+        var last = epochHistory.last();
         if (!isOffsetValid
                 || start.epoch() <= 0
-                || !epochs.canAppendEpoch(start.epoch(), start.coordinator())
+                || !epochHistory.canAppendEpoch(start.epoch(), start.coordinator())
                 || start.offset() < 0
                 || (last != null && start.offset() < last.offset())) {
             markPositionsUnreliable(
-                    "%s: byte %d names an epoch that does not follow the earlier ones".formatted(filePath, at));
+                    "%s: byte %d names an epoch that does not follow the earlier ones".formatted(filePath, fileOffset));
             return;
         }
-        epochs = epochs.withEpoch(start.epoch(), start.offset(), start.coordinator());
+        epochHistory = epochHistory.withEpoch(start.epoch(), start.offset(), start.coordinator());
     }
 
-    private void handleNoopLine(Annotation line, long at) throws IOException {
-        beginRecord(at);
-        long length = line.numberValue("length");
-        if (line.numberValue("offset") != position || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
-            refuseUnlessEditAccepted(at, "has a noop line with a wrong position or length");
+    private void handleNoopLine(Annotation line, long fileOffset) throws IOException {
+        beginRecord(fileOffset);
+        long length = line.numericAttribute("length");
+        if (line.numericAttribute("offset") != journalPosition || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
+            refuseUnlessEditAccepted(fileOffset, "has a noop line with a wrong position or length");
         } else {
             advancePosition(length);
         }
     }
 
-    private void handleBaseLine(Annotation line, long at) throws IOException {
-        if (!isInBase || at > 0 || line.numberValue("offset") < 0) {
-            throw corruptionError(at, "has a base's first line in the wrong place");
+    private void handleBaseStartAnnotation(Annotation line, long fileOffset) throws IOException {
+        if (!isReadingBaseFile || fileOffset > 0 || line.numericAttribute("offset") < 0) {
+            throw corruptionError(fileOffset, "has a base's first line in the wrong place");
         }
-        hasOurAnnotations = true;
-        position = line.numberValue("offset");
-        lastEpoch = Math.max(lastEpoch, line.numberValue("epoch"));
+        hasRedpollAnnotations = true;
+        journalPosition = line.numericAttribute("offset");
+        lastEpoch = Math.max(lastEpoch, line.numericAttribute("epoch"));
     }
 
-    private void handleEndLine(Annotation line, long at, long end) throws IOException {
-        if (!isInBase || line.crc() < 0) {
-            throw corruptionError(at, "has a base's last line in the wrong place");
+    private void handleBaseEndAnnotation(Annotation line, long fileOffset, long endOffset) throws IOException {
+        if (!isReadingBaseFile || line.crc() < 0) {
+            throw corruptionError(fileOffset, "has a base's last line in the wrong place");
         }
         isBaseComplete = true;
-        int stated = (int) line.crc();
-        int found = checksum.startAfter(0)
-                .add(fileAddress, end - Annotation.CRC_SUFFIX_BYTES)
+        int storedCrc = (int) line.crc();
+        int computedCrc = checksum.resetChainedTo(0)
+                .add(fileAddress, endOffset - Annotation.CRC_SUFFIX_BYTES)
                 .value();
-        if (end != fileBytes) {
-            refuseUnlessEditAccepted(end, "comes after the last line");
-        } else if (line.numberValue("bytes") != at) {
-            refuseUnlessEditAccepted(at, "announces " + line.numberValue("bytes") + " bytes, but " + at + " are there");
-        } else if (stated != found) {
-            refuseUnlessEditAccepted(at, "has a checksum that does not match the bytes before it");
+        if (endOffset != fileBytes) {
+            refuseUnlessEditAccepted(endOffset, "comes after the last line");
+        } else if (line.numericAttribute("bytes") != fileOffset) {
+            refuseUnlessEditAccepted(
+                    fileOffset,
+                    "announces " + line.numericAttribute("bytes") + " bytes, but " + fileOffset + " are there");
+        } else if (storedCrc != computedCrc) {
+            refuseUnlessEditAccepted(fileOffset, "has a checksum that does not match the bytes before it");
         }
     }
 
     /// Handles bytes that differ from what the annotations say: refuses the file, unless the operator has accepted it.
-    private void refuseUnlessEditAccepted(long at, String problem) throws IOException {
-        if (!acceptsEditedFiles && !editedFiles.contains(filePath) && !AofEdits.isAccepted(disk, filePath)) {
-            throw corruptionError(at, problem);
+    private void refuseUnlessEditAccepted(long fileOffset, String problem) throws IOException {
+        if (!acceptsEditedFiles
+                && !externallyEditedFiles.contains(filePath)
+                && !AofEdits.isEditAccepted(disk, filePath)) {
+            throw corruptionError(fileOffset, problem);
         }
-        editedFiles.add(filePath);
-        markEdited(at, problem);
+        externallyEditedFiles.add(filePath);
+        noteExternalEdit(fileOffset, problem);
     }
 
-    private void markEdited(long at, String problem) {
-        var warning = "%s: byte %d %s; it was edited, or written by another server".formatted(filePath, at, problem);
+    private void noteExternalEdit(long fileOffset, String problem) {
+        var warning =
+                "%s: byte %d %s; it was edited, or written by another server".formatted(filePath, fileOffset, problem);
         if (firstExternalEdit == null) {
             firstExternalEdit = warning;
         }
@@ -685,28 +708,28 @@ final class AofWalk {
     }
 
     private void markPositionsUnreliable(String warning) {
-        isEdited = true;
+        wasExternallyEdited = true;
         if (warnings.size() < WARNINGS_MAX) {
             warnings.add(warning);
         }
     }
 
-    private JournalException corruptionError(long at, String problem) {
+    private JournalException corruptionError(long fileOffset, String problem) {
         return new JournalException("%s: byte %d %s. The file is damaged or was edited, so it is not loaded. %s"
-                .formatted(filePath, at, problem, repairAdvice()));
+                .formatted(filePath, fileOffset, problem, repairAdvice()));
     }
 
     private String repairAdvice() {
-        return AofEdits.repairAdvice(config.appendDirectoryPath(), config.appendFileName());
+        return AofEdits.repairAdvice(config.aofDirectoryPath(), config.aofFileName());
     }
 
     /// The files that have changed since they were written, and are accepted.
-    Set<Path> editedFiles() {
-        return editedFiles;
+    Set<Path> externallyEditedFiles() {
+        return externallyEditedFiles;
     }
 
-    long position() {
-        return position;
+    long journalPosition() {
+        return journalPosition;
     }
 
     /// The number of batches that were read completely.
@@ -723,16 +746,16 @@ final class AofWalk {
         return selectedDb;
     }
 
-    EpochTable epochs() {
-        return epochs;
+    EpochTable epochHistory() {
+        return epochHistory;
     }
 
     long lastEpoch() {
         return lastEpoch;
     }
 
-    boolean isEdited() {
-        return isEdited;
+    boolean wasExternallyEdited() {
+        return wasExternallyEdited;
     }
 
     /// Describes the first bytes that a person or another server has written; null if there are none.
@@ -755,19 +778,19 @@ final class AofWalk {
     }
 
     /// Whether the last file has annotations of ours, so that it can be continued.
-    boolean hasOurAnnotations() {
-        return hasOurAnnotations && !isInBase;
+    boolean hasRedpollAnnotations() {
+        return hasRedpollAnnotations && !isReadingBaseFile;
     }
 
     /// The checksum that the next annotation of the last file continues.
-    int lastCrc() {
-        return lastCrc;
+    int lastBatchCrc() {
+        return lastBatchCrc;
     }
 
-    /// The length that the file has if it is cut before the record at `at`. If the record is the first of its batch,
-    /// the batch's annotation is removed, too.
-    long lengthIfCutAt(long at) {
-        return batchAnnotation != null && !batchHasRecords ? batchLineOffset : at;
+    /// The length that the file has if it is cut before the record at `fileOffset`. If the record is the first of
+    /// its batch, the batch's annotation is removed, too.
+    long fileBytesIfTruncatedAt(long fileOffset) {
+        return batchAnnotation != null && !batchHasRecords ? batchHeaderOffset : fileOffset;
     }
 
     static Visitor visitorFor(CommandSink sink) {

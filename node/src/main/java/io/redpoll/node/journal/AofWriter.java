@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// With `everysec`, another thread flushes the file, so that a slow disk does not delay the writes: a record is passed
 /// to the operating system about a millisecond after its reply. From then on it survives a crash of the process. No
-/// event loop waits for the disk; if the file falls too far behind, writes pause ([FileProgress#isCongested()]).
+/// event loop waits for the disk; if the file falls too far behind, writes pause ([FileProgress#isLaggingTooFar()]).
 ///
 /// If the disk is full and the [DiskReserve] is used up, the thread waits for room, and then continues in the middle of
 /// its batch. Any other I/O error is fatal.
@@ -34,7 +34,7 @@ public final class AofWriter implements AutoCloseable {
 
     /// Each failed rewrite leaves an increment. Beyond this number, a rewrite uses the current one if it has no
     /// records, so that attempts on a full disk do not use up its reserve.
-    private static final int INCREMENTS_MAX = 8;
+    private static final int INCREMENTAL_FILES_MAX = 8;
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -48,7 +48,7 @@ public final class AofWriter implements AutoCloseable {
     private static final long IDLE_SLEEP_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long FULL_DISK_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long EVERYSEC_SYNC_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final Journal journal;
     private final Disk disk;
@@ -62,25 +62,25 @@ public final class AofWriter implements AutoCloseable {
     private volatile @Nullable IOException failure;
     private volatile boolean isClosing;
     private volatile long journalPositionAtClose;
-    private volatile boolean isSwitchedOff;
+    private volatile boolean isAppendOnlyTurnedOff;
 
     /// Whether the thread is in the middle of a batch for which the disk has no room.
     private volatile boolean isWaitingForDiskSpace;
 
     // Used only by the writer's thread.
     private final AofBatch batch;
-    private EpochTable epochs;
-    private long resetGeneration;
-    private long journalPosition;
+    private EpochTable epochHistory;
+    private long journalResetCount;
+    private long nextRecordPosition;
 
     /// The position at which `currentIncrement` begins; -1 if it was reopened.
     private long incrementStartPosition = -1;
 
     private CompletableFuture<?> backgroundSync = CompletableFuture.completedFuture(null);
     private long syncedAtNs = System.nanoTime();
-    private int idlePolls;
+    private int consecutiveIdlePolls;
 
-    private volatile @Nullable IncrementalAofFile currentIncrement;
+    private volatile @Nullable IncrementalAofFile currentIncrementalFile;
 
     /// The position up to which the files are on disk. Written by the thread that flushes them.
     private volatile long syncedPosition;
@@ -91,7 +91,7 @@ public final class AofWriter implements AutoCloseable {
     /// Written with this object's monitor held.
     private volatile @Nullable BaseRewrite latestRewrite;
 
-    private volatile @Nullable BaseRewrite pendingRewrite;
+    private volatile @Nullable BaseRewrite rewriteAwaitingRotation;
 
     /// Starts a writer that appends to the loaded files, or creates the first files. Also activates the journal, which
     /// must be at [AofLoadResult#endPosition()], or ahead of it by records that are still in memory.
@@ -120,7 +120,8 @@ public final class AofWriter implements AutoCloseable {
             AofLoadResult loaded,
             Consumer<IOException> onFatalError)
             throws IOException {
-        var writer = new AofWriter(journal, config, disk, clock, loaded.endPosition(), loaded.epochs(), onFatalError);
+        var writer =
+                new AofWriter(journal, config, disk, clock, loaded.endPosition(), loaded.epochHistory(), onFatalError);
         try {
             writer.resumeLoadedFiles(loaded);
         } catch (IOException e) {
@@ -136,11 +137,10 @@ public final class AofWriter implements AutoCloseable {
     public static AofWriter startEmpty(
             Journal journal, JournalConfig config, Disk disk, Clock clock, Consumer<IOException> onFatalError)
             throws IOException {
-        var writer =
-                new AofWriter(journal, config, disk, clock, journal.publishedEnd(), journal.epochs(), onFatalError);
+        var writer = new AofWriter(
+                journal, config, disk, clock, journal.publishedEndPosition(), journal.epochHistory(), onFatalError);
         try {
-            writer.files.openAndDeleteStaleFiles(
-                    Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName()));
+            writer.files.openAndDeleteStaleFiles(Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName()));
         } catch (IOException e) {
             writer.releaseResources();
             throw e;
@@ -154,44 +154,45 @@ public final class AofWriter implements AutoCloseable {
             JournalConfig config,
             Disk disk,
             Clock clock,
-            long journalPosition,
-            EpochTable epochs,
+            long nextRecordPosition,
+            EpochTable epochHistory,
             Consumer<IOException> onFatalError)
             throws IOException {
         this.journal = journal;
         this.config = config;
         this.disk = disk;
         this.clock = clock;
-        this.files = new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName());
+        this.files = new AofDirectory(disk, config.aofDirectoryPath(), config.aofFileName());
         this.onFatalError = onFatalError;
-        this.journalPosition = journalPosition;
-        this.epochs = epochs;
-        this.resetGeneration = journal.file().resetGeneration();
-        disk.createDirectories(config.appendDirectoryPath());
-        var opened = journal.openReader(journalPosition, false);
-        if (opened == null) {
+        this.nextRecordPosition = nextRecordPosition;
+        this.epochHistory = epochHistory;
+        this.journalResetCount = journal.file().journalResetCount();
+        disk.createDirectories(config.aofDirectoryPath());
+        var reader = journal.openReader(nextRecordPosition, false);
+        if (reader == null) {
             throw new IllegalStateException(
-                    "the journal ends at %d, not at %d".formatted(journal.end(), journalPosition));
+                    "the journal ends at %d, not at %d".formatted(journal.end(), nextRecordPosition));
         }
-        this.journalReader = opened;
-        this.batch = new AofBatch(epochs.epoch());
+        this.journalReader = reader;
+        this.batch = new AofBatch(epochHistory.epoch());
         this.thread = Thread.ofPlatform().name("aof").daemon(true).unstarted(this::run);
         journal.startRecording();
-        journal.file().markWrittenTo(journalPosition, resetGeneration);
+        journal.file().markWrittenTo(nextRecordPosition, journalResetCount);
     }
 
     private void resumeLoadedFiles(AofLoadResult loaded) throws IOException {
         files.openLoadedFiles(loaded.files().manifest());
-        syncedPosition = journalPosition;
-        if (loaded.files().mayAppend()) {
-            currentIncrement = files.reopenLastIncrement(loaded.files().lastCrc());
-            batch.beginFile(journalPosition, epochs.epoch());
+        syncedPosition = nextRecordPosition;
+        if (loaded.files().mayAppendToLastFile()) {
+            currentIncrementalFile =
+                    files.reopenLastIncrementalFile(loaded.files().lastBatchCrc());
+            batch.resetForNewFile(nextRecordPosition, epochHistory.epoch());
         } else {
             updateTimestamp();
-            currentIncrement = addIncrement();
+            currentIncrementalFile = createIncrementalFile();
         }
-        bytesAfterLastRewrite = totalBytes();
-        journal.file().markDurableTo(journalPosition, resetGeneration);
+        bytesAfterLastRewrite = totalFileBytes();
+        journal.file().markDurableTo(nextRecordPosition, journalResetCount);
     }
 
     /// Begins a rewrite at the journal's end. Called under all slot locks, so that the keyspace contains exactly the
@@ -204,74 +205,74 @@ public final class AofWriter implements AutoCloseable {
     /// @param asRdb whether to write the base as an RDB file
     /// @throws IllegalStateException while another rewrite is in progress
     public synchronized Rewrite begin(boolean asRdb) {
-        long currentGeneration = journal.file().resetGeneration();
-        var running = latestRewrite;
-        if (running != null && !running.isFinishedOrSuperseded()) {
-            if (running.resetGeneration() == currentGeneration) {
+        long currentGeneration = journal.file().journalResetCount();
+        var previousRewrite = latestRewrite;
+        if (previousRewrite != null && !previousRewrite.isFinishedOrSuperseded()) {
+            if (previousRewrite.journalResetCount() == currentGeneration) {
                 throw new IllegalStateException("a rewrite is already under way");
             }
-            running.markSuperseded();
+            previousRewrite.markSuperseded();
         }
-        long offset = journal.publishedEnd();
-        boolean lost = journalReader.hasLostPosition() && !isClosing;
-        var begun = new BaseRewrite(
+        long snapshotPosition = journal.publishedEndPosition();
+        boolean hasReaderLostPosition = journalReader.hasLostPosition() && !isClosing;
+        var newRewrite = new BaseRewrite(
                 this,
                 disk,
-                files.temporaryBasePath(offset),
+                files.temporaryBasePath(snapshotPosition),
                 asRdb,
-                offset,
-                journal.epochs().truncatedAt(offset),
+                snapshotPosition,
+                journal.epochHistory().truncatedAt(snapshotPosition),
                 currentGeneration,
-                lost ? journal.openReader(offset, false) : null);
-        if (lost || isClosing) {
+                hasReaderLostPosition ? journal.openReader(snapshotPosition, false) : null);
+        if (hasReaderLostPosition || isClosing) {
             closePendingReader();
         }
-        latestRewrite = begun;
-        pendingRewrite = begun;
-        journalReader.wake();
-        return begun;
+        latestRewrite = newRewrite;
+        rewriteAwaitingRotation = newRewrite;
+        journalReader.wakeIfAwaitingAppend();
+        return newRewrite;
     }
 
     /// Closes the reader that was opened after a reset, unless the writer's thread has taken it over.
     private synchronized void closePendingReader() {
-        var cut = pendingRewrite;
-        if (cut != null && cut.readerAfterReset() != null && cut.readerAfterReset() != journalReader) {
-            cut.readerAfterReset().close();
+        var cut = rewriteAwaitingRotation;
+        if (cut != null && cut.readerAfterJournalReset() != null && cut.readerAfterJournalReset() != journalReader) {
+            cut.readerAfterJournalReset().close();
         }
     }
 
     public boolean isRewriting() {
-        var last = latestRewrite;
-        return last != null && !last.isFinishedOrSuperseded();
+        var lastRewrite = latestRewrite;
+        return lastRewrite != null && !lastRewrite.isFinishedOrSuperseded();
     }
 
     /// Whether the files contain all data. After `appendonly` was switched on, and after a full resynchronization, this
     /// is false until the first rewrite.
-    public boolean containsAllData() {
-        return files.containsAllData() && !journalReader.hasLostPosition();
+    public boolean filesContainWholeDataset() {
+        return files.filesContainWholeDataset() && !journalReader.hasLostPosition();
     }
 
     /// Whether a rewrite should begin automatically: because the file has outgrown `auto-aof-rewrite-percentage` and
     /// `auto-aof-rewrite-min-size`, or because the files are incomplete until the next rewrite
-    /// ([#containsAllData()]).
+    /// ([#filesContainWholeDataset()]).
     public boolean isRewriteDue() {
         if (isRewriting()) {
             return false;
         }
-        if (!containsAllData()) {
+        if (!filesContainWholeDataset()) {
             return true;
         }
-        var wanted = config;
-        long bytes = totalBytes();
-        long baseline = Math.max(1, bytesAfterLastRewrite());
-        return wanted.rewriteGrowthPercent() > 0
-                && bytes >= wanted.rewriteBytesMin()
-                && (bytes - baseline) / (double) baseline * 100 >= wanted.rewriteGrowthPercent();
+        var currentConfig = config;
+        long bytes = totalFileBytes();
+        long baselineBytes = Math.max(1, bytesAfterLastRewrite());
+        return currentConfig.rewriteGrowthPercent() > 0
+                && bytes >= currentConfig.rewriteBytesMin()
+                && (bytes - baselineBytes) / (double) baselineBytes * 100 >= currentConfig.rewriteGrowthPercent();
     }
 
     /// `aof_current_size`: bytes of the base and all increments.
-    public long totalBytes() {
-        var increment = currentIncrement;
+    public long totalFileBytes() {
+        var increment = currentIncrementalFile;
         return files.closedFileBytes() + (increment == null ? 0 : increment.fileBytes());
     }
 
@@ -281,14 +282,14 @@ public final class AofWriter implements AutoCloseable {
     }
 
     /// The number of increments in the manifest.
-    public int incrementCount() {
-        return files.incrementCount();
+    public int incrementalFileCount() {
+        return files.incrementalFileCount();
     }
 
     /// Applies the settings that may change while the process runs: `appendfsync` and the conditions of rewrites.
-    public void configure(JournalConfig next) {
-        config = next.withDirectory(config.directory());
-        journalReader.wake();
+    public void configure(JournalConfig newConfig) {
+        config = newConfig.withDirectory(config.dataDirectory());
+        journalReader.wakeIfAwaitingAppend();
     }
 
     /// The settings in use. The directory is the one in which this writer has started.
@@ -316,7 +317,7 @@ public final class AofWriter implements AutoCloseable {
     public void close() throws IOException {
         journalPositionAtClose = journal.end();
         isClosing = true;
-        journalReader.wake();
+        journalReader.wakeIfAwaitingAppend();
         LockSupport.unpark(thread);
         if (thread.getState() == Thread.State.NEW) {
             run();
@@ -333,11 +334,11 @@ public final class AofWriter implements AutoCloseable {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        var last = latestRewrite;
-        if (last != null) {
+        var lastRewrite = latestRewrite;
+        if (lastRewrite != null) {
             // Waits for a commit in progress, which fails if this call or the next writer deletes its files.
             synchronized (files) {
-                last.abort();
+                lastRewrite.abort();
             }
         }
         var error = failure;
@@ -350,7 +351,7 @@ public final class AofWriter implements AutoCloseable {
 
     /// Like [#close()], for files that nobody relies on any more: records for which the disk has no room are dropped.
     public void switchOff() throws IOException {
-        isSwitchedOff = true;
+        isAppendOnlyTurnedOff = true;
         close();
     }
 
@@ -369,7 +370,7 @@ public final class AofWriter implements AutoCloseable {
                 publishDurablePosition();
             }
         } catch (IOException e) {
-            if (isSwitchedOff && e instanceof DiskFullException) {
+            if (isAppendOnlyTurnedOff && e instanceof DiskFullException) {
                 backgroundSync.join(); // closing the file would make it fail
             } else {
                 fail(e);
@@ -395,7 +396,7 @@ public final class AofWriter implements AutoCloseable {
         closePendingReader();
         journalReader.close();
         batch.freeBuffer();
-        var increment = currentIncrement;
+        var increment = currentIncrementalFile;
         if (increment != null) {
             try {
                 increment.close();
@@ -419,10 +420,10 @@ public final class AofWriter implements AutoCloseable {
             return false;
         }
         updateTimestamp();
-        boolean any = drainJournal();
+        boolean hasWrittenRecords = drainJournal();
         syncIfDue();
         publishDurablePosition();
-        return any;
+        return hasWrittenRecords;
     }
 
     /// Continues after a full resynchronization, when the journal starts at another position. The existing files
@@ -430,39 +431,39 @@ public final class AofWriter implements AutoCloseable {
     private boolean tryResumeAfterReset() throws IOException {
         BaseRewrite cut;
         synchronized (this) {
-            cut = pendingRewrite;
+            cut = rewriteAwaitingRotation;
             if (cut == null
-                    || cut.readerAfterReset() == null
-                    || cut.resetGeneration() != journal.file().resetGeneration()) {
+                    || cut.readerAfterJournalReset() == null
+                    || cut.journalResetCount() != journal.file().journalResetCount()) {
                 return false;
             }
             files.markDataIncomplete(); // before the reader changes, see isComplete()
             journalReader.close();
-            journalReader = cut.readerAfterReset();
+            journalReader = cut.readerAfterJournalReset();
         }
         sync();
-        var old = currentIncrement;
-        if (old != null) {
-            old.close();
+        var previousFile = currentIncrementalFile;
+        if (previousFile != null) {
+            previousFile.close();
         }
         files.deleteIncrementsAwaitingBase();
-        currentIncrement = null;
-        resetGeneration = cut.resetGeneration();
-        journalPosition = cut.journalPosition();
-        epochs = cut.epochs();
+        currentIncrementalFile = null;
+        journalResetCount = cut.journalResetCount();
+        nextRecordPosition = cut.journalPosition();
+        epochHistory = cut.epochHistory();
         rotate(cut);
         return true;
     }
 
     private void updateTimestamp() {
-        batch.setTimestamp(config.writesTimestamps() ? clock.nowMs() / 1000 : 0);
+        batch.setTimestamp(config.writesAofTimestamps() ? clock.nowMs() / 1000 : 0);
     }
 
     private boolean drainJournal() throws IOException {
-        boolean any = false;
+        boolean hasWrittenRecords = false;
         for (int batches = 0; batches < BATCHES_PER_PASS_MAX; batches++) {
-            if (!journalReader.poll(AofBatch.BYTES_MAX)) {
-                var cut = pendingRewrite;
+            if (!journalReader.pollFrames(AofBatch.BATCH_BYTES_MAX)) {
+                var cut = rewriteAwaitingRotation;
                 if (cut == null
                         || cut.journalPosition() != journalReader.endPosition()
                         || journalReader.hasLostPosition()) {
@@ -471,47 +472,49 @@ public final class AofWriter implements AutoCloseable {
                 rotate(cut);
                 continue;
             }
-            any = true;
+            hasWrittenRecords = true;
             write(journalReader);
         }
-        return any;
+        return hasWrittenRecords;
     }
 
-    private void write(Reader from) throws IOException {
-        long frame = from.polledAddress();
-        long limit = frame + from.polledBytes();
-        while (frame < limit) {
+    private void write(Reader reader) throws IOException {
+        long frameAddress = reader.polledAddress();
+        long endAddress = frameAddress + reader.polledBytes();
+        while (frameAddress < endAddress) {
             // A rewrite sets `pendingRewrite` before any record after its cut is appended, so this check cannot
             // miss the cut.
-            var cut = pendingRewrite;
-            if (cut != null && cut.journalPosition() == journalPosition && cut.resetGeneration() == resetGeneration) {
+            var cut = rewriteAwaitingRotation;
+            if (cut != null
+                    && cut.journalPosition() == nextRecordPosition
+                    && cut.journalResetCount() == journalResetCount) {
                 flush();
                 rotate(cut);
             }
-            int size = Frame.totalBytes(frame);
-            if ((Frame.flags(frame) & Frame.FLAG_EPOCH) != 0) {
-                addEpoch(Frame.parseEpochStart(frame, journalPosition));
+            int frameBytes = Frame.totalBytes(frameAddress);
+            if ((Frame.flags(frameAddress) & Frame.FLAG_EPOCH_START) != 0) {
+                addEpoch(Frame.parseEpochStart(frameAddress, nextRecordPosition));
             }
-            if (currentIncrement != null && !batch.tryAddFrame(frame, journalPosition)) {
+            if (currentIncrementalFile != null && !batch.tryAddFrame(frameAddress, nextRecordPosition)) {
                 flush();
-                boolean added = batch.tryAddFrame(frame, journalPosition);
+                boolean added = batch.tryAddFrame(frameAddress, nextRecordPosition);
                 assert added;
             }
-            journalPosition += size;
-            frame += size;
+            nextRecordPosition += frameBytes;
+            frameAddress += frameBytes;
         }
         flush();
-        journal.file().markWrittenTo(journalPosition, resetGeneration);
+        journal.file().markWrittenTo(nextRecordPosition, journalResetCount);
     }
 
     private void addEpoch(EpochTable.Start start) {
-        if (epochs.canAppendEpoch(start.epoch(), start.coordinator())) {
-            epochs = epochs.withEpoch(start.epoch(), start.offset(), start.coordinator());
+        if (epochHistory.canAppendEpoch(start.epoch(), start.coordinator())) {
+            epochHistory = epochHistory.withEpoch(start.epoch(), start.offset(), start.coordinator());
         }
     }
 
     private void flush() throws IOException {
-        var increment = currentIncrement;
+        var increment = currentIncrementalFile;
         if (increment == null || batch.isEmpty()) {
             return;
         }
@@ -523,8 +526,8 @@ public final class AofWriter implements AutoCloseable {
         if (isClosing || !thread.equals(Thread.currentThread())) {
             throw error;
         }
-        var increment = currentIncrement;
-        if (!isWaitingForDiskSpace && increment != null && config.fsync() == Fsync.EVERYSEC) {
+        var increment = currentIncrementalFile;
+        if (!isWaitingForDiskSpace && increment != null && config.fsyncPolicy() == Fsync.EVERYSEC) {
             backgroundSync.join();
             increment.sync(); // the wait may last longer than a second
         }
@@ -536,41 +539,48 @@ public final class AofWriter implements AutoCloseable {
     private void rotate(BaseRewrite cut) throws IOException {
         sync();
         synchronized (files) {
-            var old = currentIncrement;
-            if (old != null && journalPosition == incrementStartPosition && files.incrementCount() > INCREMENTS_MAX) {
-                cut.markRotatedTo(old.manifestEntry());
+            var previousFile = currentIncrementalFile;
+            if (previousFile != null
+                    && nextRecordPosition == incrementStartPosition
+                    && files.incrementalFileCount() > INCREMENTAL_FILES_MAX) {
+                cut.markRotatedTo(previousFile.manifestEntry());
             } else {
-                var entry = addIncrement().manifestEntry(); // may flush the old file while it waits for room
-                if (old != null) {
-                    old.close();
-                    files.onIncrementClosed(old);
+                var entry = createIncrementalFile().manifestEntry(); // may flush the old file while it waits for room
+                if (previousFile != null) {
+                    previousFile.close();
+                    files.onIncrementalFileClosed(previousFile);
                 }
                 cut.markRotatedTo(entry);
             }
         }
-        syncedPosition = journalPosition;
+        syncedPosition = nextRecordPosition;
         synchronized (this) {
-            if (pendingRewrite == cut) {
-                pendingRewrite = null;
+            if (rewriteAwaitingRotation == cut) {
+                rewriteAwaitingRotation = null;
             }
         }
     }
 
     /// Creates the increment that begins at `position`.
-    private IncrementalAofFile addIncrement() throws IOException {
-        var entry = files.nextIncrement();
-        var fresh = files.temporaryPathOf(entry);
-        disk.delete(fresh);
-        var file = retryWhileDiskIsFull(() -> disk.openForAppend(fresh));
+    private IncrementalAofFile createIncrementalFile() throws IOException {
+        var entry = files.nextIncrementalFileEntry();
+        var temporaryPath = files.temporaryPathOf(entry);
+        disk.delete(temporaryPath);
+        var file = retryWhileDiskIsFull(() -> disk.openForAppend(temporaryPath));
         var increment = IncrementalAofFile.create(
-                file, entry, journalPosition, epochs.truncatedAt(journalPosition), batch, this::awaitDiskSpace);
+                file,
+                entry,
+                nextRecordPosition,
+                epochHistory.truncatedAt(nextRecordPosition),
+                batch,
+                this::awaitDiskSpace);
         isWaitingForDiskSpace = false;
-        files.addIncrement(entry);
-        if (files.containsAllData()) {
+        files.addIncrementalFile(entry);
+        if (files.filesContainWholeDataset()) {
             retryWhileDiskIsFull(files::saveManifest);
         }
-        incrementStartPosition = journalPosition;
-        currentIncrement = increment;
+        incrementStartPosition = nextRecordPosition;
+        currentIncrementalFile = increment;
         return increment;
     }
 
@@ -595,13 +605,13 @@ public final class AofWriter implements AutoCloseable {
         awaitRotation(rewrite);
         synchronized (files) {
             if (rewrite.isFinishedOrSuperseded()
-                    || rewrite.resetGeneration() != journal.file().resetGeneration()) {
+                    || rewrite.journalResetCount() != journal.file().journalResetCount()) {
                 throw new IOException("a full resynchronization has replaced the rewrite");
             }
-            var manifest = files.prepareManifest(rewrite);
+            var manifest = files.writePendingManifest(rewrite);
             try {
-                files.installBase(rewrite, manifest);
-                bytesAfterLastRewrite = totalBytes();
+                files.installBaseFile(rewrite, manifest);
+                bytesAfterLastRewrite = totalFileBytes();
             } catch (IOException e) {
                 // Files may have been renamed without an update of the manifest. Only a restart can recover from that.
                 fail(e);
@@ -609,12 +619,12 @@ public final class AofWriter implements AutoCloseable {
             }
             rewrite.markFinished();
         }
-        journalReader.wake();
+        journalReader.wakeIfAwaitingAppend();
     }
 
     private void awaitRotation(BaseRewrite rewrite) throws IOException {
         try {
-            while (!rewrite.rotationLatch().await(20, TimeUnit.MILLISECONDS)) {
+            while (!rewrite.fileRotatedLatch().await(20, TimeUnit.MILLISECONDS)) {
                 if (isWaitingForDiskSpace) {
                     throw new IOException("No space left on device"); // the increment needs the room of the new base
                 }
@@ -630,36 +640,36 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private boolean isSyncIntervalOver() {
-        return System.nanoTime() - syncedAtNs >= SECOND_NS;
+        return System.nanoTime() - syncedAtNs >= EVERYSEC_SYNC_INTERVAL_NS;
     }
 
     private void syncIfDue() throws IOException {
-        var wanted = config;
-        if (wanted.fsync() == Fsync.ALWAYS) {
+        var currentConfig = config;
+        if (currentConfig.fsyncPolicy() == Fsync.ALWAYS) {
             sync();
-        } else if (wanted.fsync() == Fsync.EVERYSEC
+        } else if (currentConfig.fsyncPolicy() == Fsync.EVERYSEC
                 && isSyncIntervalOver()
                 && backgroundSync.isDone()
-                && !(wanted.pausesFsyncOnRewrite() && isRewriting())) {
+                && !(currentConfig.pausesFsyncOnRewrite() && isRewriting())) {
             syncInBackground();
         }
     }
 
     private void syncInBackground() {
-        var increment = currentIncrement;
-        long upTo = journalPosition;
-        if (increment != null && syncedPosition < upTo) {
+        var increment = currentIncrementalFile;
+        long positionToSync = nextRecordPosition;
+        if (increment != null && syncedPosition < positionToSync) {
             backgroundSync = CompletableFuture.runAsync(
-                    () -> syncIncrement(increment, upTo),
+                    () -> syncIncrement(increment, positionToSync),
                     task -> Thread.ofPlatform().name("aof-sync").daemon().start(task));
         }
         syncedAtNs = System.nanoTime();
     }
 
-    private void syncIncrement(IncrementalAofFile increment, long upTo) {
+    private void syncIncrement(IncrementalAofFile increment, long positionToSync) {
         try {
             increment.sync();
-            syncedPosition = upTo;
+            syncedPosition = positionToSync;
             LockSupport.unpark(thread); // this thread then publishes it
         } catch (IOException e) {
             fail(e);
@@ -668,24 +678,24 @@ public final class AofWriter implements AutoCloseable {
 
     private void sync() throws IOException {
         backgroundSync.join();
-        var increment = currentIncrement;
-        if (increment != null && syncedPosition < journalPosition) {
+        var increment = currentIncrementalFile;
+        if (increment != null && syncedPosition < nextRecordPosition) {
             // With other settings, the new records were acknowledged, so the file keeps them after an error.
-            if (files.containsAllData() && config.fsync() == Fsync.ALWAYS) {
+            if (files.filesContainWholeDataset() && config.fsyncPolicy() == Fsync.ALWAYS) {
                 increment.syncOrTruncateOnFailure(disk, files.pathOf(increment.manifestEntry()));
             } else {
                 increment.sync();
             }
-            syncedPosition = journalPosition;
+            syncedPosition = nextRecordPosition;
         }
         syncedAtNs = System.nanoTime();
     }
 
     private void publishDurablePosition() {
-        if (files.containsAllData()
-                && currentIncrement != null
+        if (files.filesContainWholeDataset()
+                && currentIncrementalFile != null
                 && journal.file().durable() < syncedPosition) {
-            journal.file().markDurableTo(syncedPosition, resetGeneration);
+            journal.file().markDurableTo(syncedPosition, journalResetCount);
         }
     }
 
@@ -693,14 +703,17 @@ public final class AofWriter implements AutoCloseable {
         if (isClosing) {
             return;
         }
-        boolean waitsForBegin = journalReader.hasLostPosition();
-        if (waitsForBegin || (config.fsync() != Fsync.ALWAYS && (wasBusy || idlePolls < IDLE_POLLS_MAX))) {
-            idlePolls = wasBusy ? 0 : idlePolls + 1;
+        boolean isAwaitingRewrite = journalReader.hasLostPosition();
+        if (isAwaitingRewrite
+                || (config.fsyncPolicy() != Fsync.ALWAYS && (wasBusy || consecutiveIdlePolls < IDLE_POLLS_MAX))) {
+            consecutiveIdlePolls = wasBusy ? 0 : consecutiveIdlePolls + 1;
             LockSupport.parkNanos(
                     this,
-                    journal.isReplicatingFromMaster() && !waitsForBegin ? REPLICA_POLL_INTERVAL_NS : POLL_INTERVAL_NS);
+                    journal.isReplicatingFromMaster() && !isAwaitingRewrite
+                            ? REPLICA_POLL_INTERVAL_NS
+                            : POLL_INTERVAL_NS);
         } else if (!wasBusy) {
-            journalReader.awaitAppend(syncedPosition < journalPosition ? SLEEP_WHILE_UNSYNCED_NS : IDLE_SLEEP_NS);
+            journalReader.awaitAppend(syncedPosition < nextRecordPosition ? SLEEP_WHILE_UNSYNCED_NS : IDLE_SLEEP_NS);
         }
     }
 }

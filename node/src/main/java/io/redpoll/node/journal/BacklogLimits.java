@@ -13,31 +13,32 @@ public final class BacklogLimits {
     private static final long BACKLOG_BYTES_MIN = 2 << 20;
 
     /// Fits into the margin above the ceiling, where deletions still add to the lag.
-    private static final long LAG_BYTES_WHEN_EXHAUSTED_MAX = 8 << 20;
+    private static final long LAG_BYTES_WITHOUT_MEMORY_MAX = 8 << 20;
 
-    private final MemoryCeiling ceiling;
+    private final MemoryCeiling memoryCeiling;
     private boolean wasNearCeiling;
     private long nearCeilingSinceNs;
 
-    public BacklogLimits(MemoryCeiling ceiling) {
-        this.ceiling = ceiling;
+    public BacklogLimits(MemoryCeiling memoryCeiling) {
+        this.memoryCeiling = memoryCeiling;
     }
 
-    /// How many bytes may stay as backlog; at least `heldBytes` if there is enough memory.
+    /// How many bytes may stay as backlog; at least `currentBacklogBytes` if there is enough memory.
     ///
-    /// @param heldBytes the bytes that are in memory now
-    public long backlogBytesMax(long heldBytes) {
-        return Math.max(BACKLOG_BYTES_MIN, heldBytes + ceiling.availableBytes() - ceiling.bytes() / 12);
+    /// @param currentBacklogBytes the bytes that are in memory now
+    public long backlogBytesMax(long currentBacklogBytes) {
+        return Math.max(
+                BACKLOG_BYTES_MIN, currentBacklogBytes + memoryCeiling.availableBytes() - memoryCeiling.bytes() / 12);
     }
 
     /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.
     public long lagBytesMax() {
-        return capLagIfMemoryExhausted(ceiling.isNearCeiling() ? ceiling.bytes() / 32 : Long.MAX_VALUE);
+        return capLagIfMemoryExhausted(memoryCeiling.isNearCeiling() ? memoryCeiling.bytes() / 32 : Long.MAX_VALUE);
     }
 
     /// Fits the allowed lag of a replica or of the append-only file into the margin, if only that is left.
-    long capLagIfMemoryExhausted(long bytes) {
-        return ceiling.isExhausted() ? Math.min(bytes, LAG_BYTES_WHEN_EXHAUSTED_MAX) : bytes;
+    long capLagIfMemoryExhausted(long lagBytesMax) {
+        return memoryCeiling.isExhausted() ? Math.min(lagBytesMax, LAG_BYTES_WITHOUT_MEMORY_MAX) : lagBytesMax;
     }
 
     /// Whether memory has been short for so long that a single large record counts as lag, too. Called periodically,
@@ -46,7 +47,7 @@ public final class BacklogLimits {
         if (!wasNearCeiling) {
             nearCeilingSinceNs = nowNs;
         }
-        wasNearCeiling = ceiling.isNearCeiling();
+        wasNearCeiling = memoryCeiling.isNearCeiling();
         return wasNearCeiling && nowNs - nearCeilingSinceNs >= LARGE_RECORD_GRACE_NS;
     }
 }

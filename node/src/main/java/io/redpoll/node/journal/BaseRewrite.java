@@ -22,42 +22,42 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     private final Path temporaryPath;
     private final boolean isRdb;
     private final long journalPosition;
-    private final EpochTable epochs;
-    private final long resetGeneration;
-    private final @Nullable Reader readerAfterReset;
-    private final CountDownLatch rotationLatch = new CountDownLatch(1);
-    private final AnnotationChecksum checksum = new AnnotationChecksum().startAfter(0);
+    private final EpochTable epochHistory;
+    private final long journalResetCount;
+    private final @Nullable Reader readerAfterJournalReset;
+    private final CountDownLatch fileRotatedLatch = new CountDownLatch(1);
+    private final AnnotationChecksum checksum = new AnnotationChecksum().resetChainedTo(0);
 
     private @Nullable Output output;
     private long writtenBytes;
 
     /// The increment that begins where the new base ends; set before `rotationLatch`.
-    private volatile Manifest.@Nullable Entry firstIncrement;
+    private volatile Manifest.@Nullable Entry firstIncrementalFile;
 
     private volatile boolean isSuperseded;
     private volatile boolean isFinished;
 
-    /// @param epochs the epochs before the rewrite began
-    /// @param resetGeneration the journal's generation when the rewrite began
-    /// @param readerAfterReset a new reader for the writer's thread, if a reset of the journal has invalidated
-    ///     the old one
+    /// @param epochHistory the epochs before the rewrite began
+    /// @param journalResetCount the journal's generation when the rewrite began
+    /// @param readerAfterJournalReset a new reader for the writer's thread, if a reset of the journal has
+    ///     invalidated the old one
     BaseRewrite(
             AofWriter writer,
             Disk disk,
             Path temporaryPath,
             boolean isRdb,
             long journalPosition,
-            EpochTable epochs,
-            long resetGeneration,
-            @Nullable Reader readerAfterReset) {
+            EpochTable epochHistory,
+            long journalResetCount,
+            @Nullable Reader readerAfterJournalReset) {
         this.writer = writer;
         this.disk = disk;
         this.temporaryPath = temporaryPath;
         this.isRdb = isRdb;
         this.journalPosition = journalPosition;
-        this.epochs = epochs;
-        this.resetGeneration = resetGeneration;
-        this.readerAfterReset = readerAfterReset;
+        this.epochHistory = epochHistory;
+        this.journalResetCount = journalResetCount;
+        this.readerAfterJournalReset = readerAfterJournalReset;
     }
 
     @Override
@@ -66,13 +66,13 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     }
 
     @Override
-    public boolean isRdb() {
+    public boolean usesRdbFormat() {
         return isRdb;
     }
 
     @Override
-    public String auxFieldValue() {
-        return "offset=" + journalPosition + " epoch=" + epochs.epoch();
+    public String rdbAuxFieldValue() {
+        return "offset=" + journalPosition + " epoch=" + epochHistory.epoch();
     }
 
     @Override
@@ -84,13 +84,13 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     public int write(ByteBuffer source) throws IOException {
         int length = source.remaining();
         var out = openOutputIfNeeded();
-        var pending = out.buffer();
+        var writeBuffer = out.buffer();
         while (source.hasRemaining()) {
-            int part = Math.min(source.remaining(), pending.remaining());
-            pending.put(pending.position(), source, source.position(), part);
-            pending.position(pending.position() + part);
-            source.position(source.position() + part);
-            if (!pending.hasRemaining()) {
+            int chunkBytes = Math.min(source.remaining(), writeBuffer.remaining());
+            writeBuffer.put(writeBuffer.position(), source, source.position(), chunkBytes);
+            writeBuffer.position(writeBuffer.position() + chunkBytes);
+            source.position(source.position() + chunkBytes);
+            if (!writeBuffer.hasRemaining()) {
                 flushBuffer(out);
             }
         }
@@ -108,23 +108,23 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
             out = new Output(disk.openForAppend(temporaryPath), ByteBuffer.allocate(BUFFER_BYTES));
             output = out;
             if (!isRdb) {
-                out.buffer().put(ascii(Annotation.baseLine(journalPosition, epochs.epoch())));
+                out.buffer().put(toLatin1(Annotation.baseFileStartLine(journalPosition, epochHistory.epoch())));
             }
         }
         return out;
     }
 
     private void flushBuffer(Output out) throws IOException {
-        var pending = out.buffer().flip();
-        writtenBytes += pending.remaining();
+        var writeBuffer = out.buffer().flip();
+        writtenBytes += writeBuffer.remaining();
         if (!isRdb) {
-            checksum.add(pending.duplicate());
+            checksum.add(writeBuffer.duplicate());
         }
-        out.file().writeAll(pending);
-        pending.clear();
+        out.file().writeAll(writeBuffer);
+        writeBuffer.clear();
     }
 
-    private static byte[] ascii(String text) {
+    private static byte[] toLatin1(String text) {
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
@@ -145,9 +145,9 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
             var out = openOutputIfNeeded();
             flushBuffer(out);
             if (!isRdb) {
-                var line = Annotation.endLineWithoutCrc(writtenBytes);
+                var line = Annotation.baseFileEndLineWithoutCrc(writtenBytes);
                 out.buffer()
-                        .put(ascii(line + "crc="
+                        .put(toLatin1(line + "crc="
                                 + AnnotationChecksum.toHex(checksum.add(line).value()) + "\r\n"));
                 flushBuffer(out);
             }
@@ -201,29 +201,29 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
         return writtenBytes;
     }
 
-    EpochTable epochs() {
-        return epochs;
+    EpochTable epochHistory() {
+        return epochHistory;
     }
 
-    long resetGeneration() {
-        return resetGeneration;
+    long journalResetCount() {
+        return journalResetCount;
     }
 
     @Nullable
-    Reader readerAfterReset() {
-        return readerAfterReset;
+    Reader readerAfterJournalReset() {
+        return readerAfterJournalReset;
     }
 
     void markRotatedTo(Manifest.Entry entry) {
-        firstIncrement = entry;
-        rotationLatch.countDown();
+        firstIncrementalFile = entry;
+        fileRotatedLatch.countDown();
     }
 
-    CountDownLatch rotationLatch() {
-        return rotationLatch;
+    CountDownLatch fileRotatedLatch() {
+        return fileRotatedLatch;
     }
 
-    Manifest.@Nullable Entry firstIncrement() {
-        return firstIncrement;
+    Manifest.@Nullable Entry firstIncrementalFile() {
+        return firstIncrementalFile;
     }
 }

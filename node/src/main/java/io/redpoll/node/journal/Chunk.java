@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// after they reserve. So if an appender with a stale reference does get space, it appends correctly to the
 /// reused chunk.
 final class Chunk {
-    private static final VarHandle TAIL_HANDLE;
+    private static final VarHandle RESERVED_END_HANDLE;
 
     static {
         try {
-            TAIL_HANDLE = MethodHandles.lookup()
+            RESERVED_END_HANDLE = MethodHandles.lookup()
                     .findVarHandle(Chunk.class, "tail", long.class)
                     .withInvokeExactBehavior();
         } catch (ReflectiveOperationException impossible) {
@@ -27,7 +27,7 @@ final class Chunk {
     }
 
     final long address;
-    final long capacity;
+    final long capacityBytes;
 
     @SuppressWarnings("unused") // set by TAIL
     private volatile long tail;
@@ -36,53 +36,53 @@ final class Chunk {
     volatile long startPosition;
 
     /// Bytes in use once the chunk is sealed; unknown before that.
-    volatile long sealedBytes = Long.MAX_VALUE;
+    volatile long usedBytesWhenSealed = Long.MAX_VALUE;
 
     /// The next chunk; set after `sealedBytes`.
     volatile @Nullable Chunk next;
 
     // Guarded by the journal's lock: the number of readers at this chunk, and whether the journal still needs it.
     int readerCount;
-    boolean isDropped;
+    boolean isRemovedFromBacklog;
 
     /// @param address zeroed memory, aligned to 8 bytes
-    Chunk(long address, long capacity) {
+    Chunk(long address, long capacityBytes) {
         this.address = address;
-        this.capacity = capacity;
-        this.tail = capacity + 1;
+        this.capacityBytes = capacityBytes;
+        this.tail = capacityBytes + 1;
     }
 
     /// Starts to use the chunk, at position `startPosition`, with the first `reservedBytes` bytes taken by the
     /// caller.
-    void open(long startPosition, long reservedBytes) {
+    void resetForUse(long startPosition, long reservedBytes) {
         this.startPosition = startPosition;
-        sealedBytes = Long.MAX_VALUE;
+        usedBytesWhenSealed = Long.MAX_VALUE;
         next = null;
-        isDropped = false;
-        TAIL_HANDLE.setRelease(this, reservedBytes);
+        isRemovedFromBacklog = false;
+        RESERVED_END_HANDLE.setRelease(this, reservedBytes);
     }
 
-    /// Reserves space for a frame of `size` bytes and returns its offset in the chunk. The frame fits only if that
-    /// offset plus `size` is at most `capacity`.
-    long reserve(long size) {
-        return (long) TAIL_HANDLE.getAndAdd(this, size);
+    /// Reserves space for a frame of `bytes` bytes and returns its offset in the chunk. The frame fits only if
+    /// that offset plus `bytes` is at most `capacity`.
+    long reserveAndGetOffset(long bytes) {
+        return (long) RESERVED_END_HANDLE.getAndAdd(this, bytes);
     }
 
     long tail() {
-        return (long) TAIL_HANDLE.getVolatile(this);
+        return (long) RESERVED_END_HANDLE.getVolatile(this);
     }
 
     /// Refuses every further reservation. Only for a chunk that no other thread can seal.
     long stopReservations() {
-        return (long) TAIL_HANDLE.getAndAdd(this, capacity + 1);
+        return (long) RESERVED_END_HANDLE.getAndAdd(this, capacityBytes + 1);
     }
 
     boolean isSealed() {
-        return sealedBytes != Long.MAX_VALUE;
+        return usedBytesWhenSealed != Long.MAX_VALUE;
     }
 
     /// Position after the last byte; only when sealed.
     long endPosition() {
-        return startPosition + sealedBytes;
+        return startPosition + usedBytesWhenSealed;
     }
 }

@@ -44,7 +44,7 @@ final class ChunkMemory {
     /// Called before the record that fills a whole chunk is written. Slow, so the caller holds no lock.
     static void prefaultPages(long address, long bytes) {
         if (ResidentPages.needsLimitCheck(bytes)) {
-            SwappablePages.populate(address, bytes);
+            SwappablePages.prefaultOrBackWithFile(address, bytes);
         }
     }
 

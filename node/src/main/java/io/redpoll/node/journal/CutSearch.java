@@ -11,47 +11,53 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe; for one walk.
 final class CutSearch implements AofWalk.Visitor {
     /// @param fileOffset the byte where the first record to be cut begins
-    /// @param keptBytes the new length of the file: less than `fileOffset` if the batch's annotation is cut
+    /// @param keptFileBytes the new length of the file: less than `fileOffset` if the batch's annotation is cut
     ///     off, too
-    /// @param cutLine the annotation to append after the cut; empty if none is needed
+    /// @param truncationLine the annotation to append after the cut; empty if none is needed
     /// @param db the database that is selected at this point
     /// @param journalPosition the record's position in the journal
-    record Place(Manifest.Entry file, long fileOffset, long keptBytes, String cutLine, int db, long journalPosition) {}
+    record Place(
+            Manifest.Entry file,
+            long fileOffset,
+            long keptFileBytes,
+            String truncationLine,
+            int db,
+            long journalPosition) {}
 
     /// Whether a record is the first to be cut.
     private interface Boundary {
-        /// @param second the record's timestamp, in seconds since 1970; -1 if unknown
-        boolean isFirstRecordToCut(long position, long second);
+        /// @param unixSeconds the record's timestamp, in seconds since 1970; -1 if unknown
+        boolean isFirstRecordToRemove(long position, long unixSeconds);
     }
 
-    private final Boundary boundary;
+    private final Boundary truncationBoundary;
     private final boolean ignoresLaterDamage;
-    private final CommandSink sink;
+    private final CommandSink snapshotSink;
 
-    private @Nullable Place cutPlace;
+    private @Nullable Place truncationPoint;
 
     /// The number of batches that must be undamaged, including the one that is cut.
-    private int batchesToVerify;
+    private int requiredVerifiedBatchCount;
     private long firstTimestampSeconds = -1;
-    private long timestampSeconds = -1;
+    private long latestTimestampSeconds = -1;
     private long keptCommandCount;
 
-    private CutSearch(Boundary boundary, boolean ignoresLaterDamage, CommandSink sink) {
-        this.boundary = boundary;
+    private CutSearch(Boundary truncationBoundary, boolean ignoresLaterDamage, CommandSink snapshotSink) {
+        this.truncationBoundary = truncationBoundary;
         this.ignoresLaterDamage = ignoresLaterDamage;
-        this.sink = sink;
+        this.snapshotSink = snapshotSink;
     }
 
     /// Looks for the record at a position; reads all of the log.
     ///
     /// @param sink reads the base's snapshot
-    static CutSearch atPosition(long offset, CommandSink sink) {
-        return new CutSearch((position, second) -> position == offset, false, sink);
+    static CutSearch atPosition(long journalPosition, CommandSink sink) {
+        return new CutSearch((position, second) -> position == journalPosition, false, sink);
     }
 
     /// Like [#atPosition], but ignores damage after the record.
-    static CutSearch atPositionIgnoringLaterDamage(long offset, CommandSink sink) {
-        return new CutSearch((position, second) -> position == offset, true, sink);
+    static CutSearch atPositionIgnoringLaterDamage(long journalPosition, CommandSink sink) {
+        return new CutSearch((position, second) -> position == journalPosition, true, sink);
     }
 
     /// Finds the first record that was run after this time, in seconds since 1970.
@@ -61,8 +67,8 @@ final class CutSearch implements AofWalk.Visitor {
 
     /// The place of the cut; null if no record matched.
     @Nullable
-    Place cutPlace() {
-        return cutPlace;
+    Place truncationPoint() {
+        return truncationPoint;
     }
 
     /// The first timestamp in the log; -1 if it has none.
@@ -81,35 +87,42 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     @Override
-    public void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {
-        if (cutPlace == null && boundary.isFirstRecordToCut(walk.position(), timestampSeconds)) {
-            long keep = walk.lengthIfCutAt(at);
-            cutPlace =
-                    new Place(file, at, keep, keep == at ? walk.cutLine(at) : "", walk.selectedDb(), walk.position());
-            batchesToVerify = keep == at ? walk.verifiedBatchCount() + 1 : walk.verifiedBatchCount();
+    public void onRecordStart(AofWalk walk, Manifest.Entry file, long fileOffset) {
+        if (truncationPoint == null
+                && truncationBoundary.isFirstRecordToRemove(walk.journalPosition(), latestTimestampSeconds)) {
+            long keptFileBytes = walk.fileBytesIfTruncatedAt(fileOffset);
+            truncationPoint = new Place(
+                    file,
+                    fileOffset,
+                    keptFileBytes,
+                    keptFileBytes == fileOffset ? walk.truncationLineAt(fileOffset) : "",
+                    walk.selectedDb(),
+                    walk.journalPosition());
+            requiredVerifiedBatchCount =
+                    keptFileBytes == fileOffset ? walk.verifiedBatchCount() + 1 : walk.verifiedBatchCount();
         }
     }
 
     @Override
-    public void onTimestamp(long second) {
-        this.timestampSeconds = second;
-        firstTimestampSeconds = firstTimestampSeconds < 0 ? second : firstTimestampSeconds;
+    public void onTimestamp(long unixSeconds) {
+        this.latestTimestampSeconds = unixSeconds;
+        firstTimestampSeconds = firstTimestampSeconds < 0 ? unixSeconds : firstTimestampSeconds;
     }
 
     @Override
     public boolean isDone(AofWalk walk) {
-        return ignoresLaterDamage && cutPlace != null && walk.verifiedBatchCount() >= batchesToVerify;
+        return ignoresLaterDamage && truncationPoint != null && walk.verifiedBatchCount() >= requiredVerifiedBatchCount;
     }
 
     @Override
     public void onCommand(int db, Slice[] arguments, int count) {
-        if (cutPlace == null) {
+        if (truncationPoint == null) {
             keptCommandCount++;
         }
     }
 
     @Override
     public long loadSnapshot(Path path, long address, long size) throws IOException {
-        return sink.loadSnapshot(path, address, size);
+        return snapshotSink.loadSnapshot(path, address, size);
     }
 }

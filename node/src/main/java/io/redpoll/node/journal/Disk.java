@@ -34,9 +34,9 @@ public interface Disk {
     /// Opens for writing at the end; creates an empty file if there is none.
     DiskFile openForAppend(Path path) throws IOException;
 
-    /// Creates an empty file that will be renamed to `replaced`, and that backup programs may read: it has the mode of
-    /// that file, or else 640. All other files are for their owner alone.
-    default DiskFile createForBackup(Path path, Path replaced) throws IOException {
+    /// Creates an empty file that will be renamed to `fileToReplace`, and that backup programs may read: it has
+    /// the mode of that file, or else 640. All other files are for their owner alone.
+    default DiskFile createForBackup(Path path, Path fileToReplace) throws IOException {
         delete(path);
         return openForAppend(path);
     }
@@ -74,18 +74,18 @@ public interface Disk {
         syncDirectory(directory);
     }
 
-    /// Cuts the file to `bytes`, durably.
-    void truncate(Path path, long bytes) throws IOException;
+    /// Cuts the file to `keptBytes`, durably.
+    void truncate(Path path, long keptBytes) throws IOException;
 
-    /// Cuts the file to `bytes` and appends a line, durably.
+    /// Cuts the file to `keptBytes` and appends a line, durably.
     ///
     /// @param line empty for none
-    default void truncateAndAppend(Path path, long bytes, String line) throws IOException {
-        truncate(path, bytes);
+    default void truncateAndAppend(Path path, long keptBytes, String line) throws IOException {
+        truncate(path, keptBytes);
         if (!line.isEmpty()) {
             try (var file = openForAppend(path)) {
                 file.writeAll(line);
-                syncOrTruncate(file, path, bytes);
+                syncOrTruncate(file, path, keptBytes);
             }
         }
     }
@@ -102,8 +102,8 @@ public interface Disk {
         } catch (IOException e) {
             try {
                 truncate(path, syncedBytes);
-            } catch (IOException again) {
-                e.addSuppressed(again);
+            } catch (IOException truncateFailure) {
+                e.addSuppressed(truncateFailure);
             }
             throw e;
         }
@@ -115,9 +115,9 @@ public interface Disk {
     default void copy(Path from, long fromOffset, long bytes, DiskFile to) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var source = map(from, arena);
-            long end = bytes < source.byteSize() - fromOffset ? fromOffset + bytes : source.byteSize();
-            for (long done = fromOffset; done < end; done += COPY_CHUNK_BYTES) {
-                to.writeAll(source.asSlice(done, Math.min(end - done, COPY_CHUNK_BYTES))
+            long endOffset = bytes < source.byteSize() - fromOffset ? fromOffset + bytes : source.byteSize();
+            for (long offset = fromOffset; offset < endOffset; offset += COPY_CHUNK_BYTES) {
+                to.writeAll(source.asSlice(offset, Math.min(endOffset - offset, COPY_CHUNK_BYTES))
                         .asByteBuffer());
             }
         }
@@ -136,7 +136,7 @@ public interface Disk {
         Space UNLIMITED = new Space() {};
 
         /// The size of the file system.
-        default long totalBytes() {
+        default long fileSystemTotalBytes() {
             return Long.MAX_VALUE;
         }
 
@@ -148,7 +148,7 @@ public interface Disk {
         /// Takes more space, or frees some.
         ///
         /// @return false if there is no room: the size has not changed
-        default boolean resize(long bytes) {
+        default boolean tryResizeReservation(long bytes) {
             return true;
         }
 

@@ -28,9 +28,9 @@ public final class DiskReserve implements AutoCloseable {
     private static final double JOURNAL_BYTES_PER_FILE_BYTE = 0.6;
 
     /// How much is freed at a time. Little, because other programs may take it.
-    private static final long RELEASE_STEP_BYTES = 32 << 10;
+    private static final long BYTES_RELEASED_PER_RETRY = 32 << 10;
 
-    private static final long BLOCK_BYTES = 4 << 10;
+    private static final long DISK_BLOCK_BYTES = 4 << 10;
 
     private static final long REFILL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -60,10 +60,10 @@ public final class DiskReserve implements AutoCloseable {
     /// The part for the append-only file; 0 without `appendonly`.
     private long aofReserveBytes;
 
-    private long heldBytes;
+    private long currentlyReservedBytes;
     private boolean isRefilling;
     private boolean isDiskFull;
-    private long noInodesUntilNs = System.nanoTime();
+    private long inodeBackoffEndNs = System.nanoTime();
 
     /// Holds nothing before [#open].
     public DiskReserve(Disk disk, FileProgress fileProgress) {
@@ -75,83 +75,88 @@ public final class DiskReserve implements AutoCloseable {
     public synchronized void open(JournalConfig config, Listener listener) {
         this.listener = listener;
         reservedSpace = disk.openReservedSpace(
-                disk.exists(config.appendDirectoryPath()) ? config.appendDirectoryPath() : config.directory());
+                disk.exists(config.aofDirectoryPath()) ? config.aofDirectoryPath() : config.dataDirectory());
         isOpen = true;
-        smallFileReserveBytes = Math.min(SMALL_FILE_RESERVE_BYTES_MAX, reservedSpace.totalBytes() / 32);
+        smallFileReserveBytes = Math.min(SMALL_FILE_RESERVE_BYTES_MAX, reservedSpace.fileSystemTotalBytes() / 32);
         refillForSmallFiles();
         configure(config);
     }
 
     /// Takes as much of the part for small files as is free. Otherwise snapshots could use it up bit by bit.
     synchronized void refillForSmallFiles() {
-        if (!isOpen || heldBytes >= smallFileReserveBytes) {
+        if (!isOpen || currentlyReservedBytes >= smallFileReserveBytes) {
             return;
         }
-        long bytes = Math.min(smallFileReserveBytes, heldBytes + reservedSpace.freeBytes());
-        while (bytes > heldBytes && !reservedSpace.resize(bytes)) {
-            bytes -= BLOCK_BYTES;
+        long bytes = Math.min(smallFileReserveBytes, currentlyReservedBytes + reservedSpace.freeBytes());
+        while (bytes > currentlyReservedBytes && !reservedSpace.tryResizeReservation(bytes)) {
+            bytes -= DISK_BLOCK_BYTES;
         }
-        heldBytes = Math.max(heldBytes, bytes);
+        currentlyReservedBytes = Math.max(currentlyReservedBytes, bytes);
     }
 
     /// Applies a change of `appendonly`.
     public synchronized void configure(JournalConfig config) {
         if (isOpen) {
-            aofReserveBytes =
-                    config.isAppendOnly() ? Math.min(AOF_RESERVE_BYTES_MAX, reservedSpace.totalBytes() / 16) : 0;
-            refill();
+            aofReserveBytes = config.isAofEnabled()
+                    ? Math.min(AOF_RESERVE_BYTES_MAX, reservedSpace.fileSystemTotalBytes() / 16)
+                    : 0;
+            refillReserve();
         }
     }
 
     /// Frees a piece, so that an operation that has failed for lack of space can be repeated.
     ///
     /// @throws IOException `error` if it has another cause; a [DiskFullException] if nothing is left
-    synchronized void freeSpaceForRetry(IOException error, Use use) throws IOException {
+    synchronized void freeSpaceForRetry(IOException error, Use purpose) throws IOException {
         // The system's text may be in another language.
-        if (!DiskFullException.indicatesFullDisk(error) && reservedSpace.freeBytes() >= RELEASE_STEP_BYTES) {
+        if (!DiskFullException.indicatesFullDisk(error) && reservedSpace.freeBytes() >= BYTES_RELEASED_PER_RETRY) {
             throw error;
         }
-        if (use == Use.SMALL_FILE && reservedSpace.freeBytes() > smallFileReserveBytes + aofReserveBytes) {
-            noInodesUntilNs = System.nanoTime() + NO_INODES_BACKOFF_NS;
+        if (purpose == Use.SMALL_FILE && reservedSpace.freeBytes() > smallFileReserveBytes + aofReserveBytes) {
+            inodeBackoffEndNs = System.nanoTime() + NO_INODES_BACKOFF_NS;
         }
-        long keptBytes = use == Use.LOG ? smallFileReserveBytes : 0;
-        if (heldBytes <= keptBytes) {
+        long keptBytes = purpose == Use.LOG ? smallFileReserveBytes : 0;
+        if (currentlyReservedBytes <= keptBytes) {
             throw new DiskFullException(error);
         }
-        heldBytes = Math.max(keptBytes, heldBytes - RELEASE_STEP_BYTES);
+        currentlyReservedBytes = Math.max(keptBytes, currentlyReservedBytes - BYTES_RELEASED_PER_RETRY);
         publishDiskFullState();
-        reservedSpace.resize(heldBytes);
+        reservedSpace.tryResizeReservation(currentlyReservedBytes);
     }
 
     /// Completes the reserve if there is room for it, for the writes that wait, and for some more writes.
-    private void refill() {
+    private void refillReserve() {
         long wantedBytes = smallFileReserveBytes + aofReserveBytes;
-        boolean fits = wantedBytes <= heldBytes
-                || reservedSpace.freeBytes() >= wantedBytes - heldBytes + fileProgress.lagBytes() + wantedBytes / 8;
-        if (fits && reservedSpace.resize(wantedBytes)) {
-            heldBytes = wantedBytes;
+        boolean isEnoughSpaceFree = wantedBytes <= currentlyReservedBytes
+                || reservedSpace.freeBytes()
+                        >= wantedBytes - currentlyReservedBytes + fileProgress.lagBytes() + wantedBytes / 8;
+        if (isEnoughSpaceFree && reservedSpace.tryResizeReservation(wantedBytes)) {
+            currentlyReservedBytes = wantedBytes;
         }
         publishDiskFullState();
     }
 
     private void publishDiskFullState() {
-        boolean isShort = needsRefill();
-        long forLog = Math.max(0, heldBytes - smallFileReserveBytes);
+        boolean isReserveIncomplete = needsRefill();
+        long bytesReservedForAof = Math.max(0, currentlyReservedBytes - smallFileReserveBytes);
         fileProgress.setDiskReserveBytes(
-                aofReserveBytes == 0 ? FileProgress.UNLIMITED_BYTES : (long) (forLog * JOURNAL_BYTES_PER_FILE_BYTE));
-        if (isDiskFull != (isShort && aofReserveBytes > 0)) {
+                aofReserveBytes == 0
+                        ? FileProgress.UNLIMITED_BYTES
+                        : (long) (bytesReservedForAof * JOURNAL_BYTES_PER_FILE_BYTE));
+        if (isDiskFull != (isReserveIncomplete && aofReserveBytes > 0)) {
             isDiskFull = !isDiskFull;
             listener.onDiskFullChanged(isDiskFull);
             logDiskFullChange();
         }
-        if (isShort && !isRefilling) {
+        if (isReserveIncomplete && !isRefilling) {
             isRefilling = true;
             Thread.ofPlatform().name("disk-reserve").daemon().start(this::refillUntilComplete);
         }
     }
 
     private boolean needsRefill() {
-        return heldBytes < smallFileReserveBytes + aofReserveBytes || System.nanoTime() - noInodesUntilNs < 0;
+        return currentlyReservedBytes < smallFileReserveBytes + aofReserveBytes
+                || System.nanoTime() - inodeBackoffEndNs < 0;
     }
 
     private void logDiskFullChange() {
@@ -159,8 +164,8 @@ public final class DiskReserve implements AutoCloseable {
             LOG.log(
                     Level.WARNING,
                     "The disk is full: this node refuses writes until about {0} MB and some inodes are free. Reads continue",
-                    Long.toString(
-                            Math.ceilDiv((smallFileReserveBytes + aofReserveBytes) * 9 / 8 - heldBytes, 1 << 20)));
+                    Long.toString(Math.ceilDiv(
+                            (smallFileReserveBytes + aofReserveBytes) * 9 / 8 - currentlyReservedBytes, 1 << 20)));
         } else {
             LOG.log(Level.INFO, "The disk no longer prevents writes");
         }
@@ -174,7 +179,7 @@ public final class DiskReserve implements AutoCloseable {
 
     private synchronized boolean tryRefill() {
         if (isOpen) {
-            refill();
+            refillReserve();
         }
         isRefilling = isOpen && (isDiskFull || needsRefill());
         return !isRefilling;
@@ -183,7 +188,7 @@ public final class DiskReserve implements AutoCloseable {
     @Override
     public synchronized void close() {
         isOpen = false;
-        heldBytes = 0;
+        currentlyReservedBytes = 0;
         reservedSpace.close();
     }
 }

@@ -24,7 +24,7 @@ public final class EpochTable {
     /// The limit for an epoch or an offset from a peer. The files allow 18 digits, so it leaves room to count on.
     public static final long EPOCH_OR_OFFSET_MAX = 1L << 59;
 
-    static final int COORDINATOR_BYTES_MAX = 128;
+    static final int COORDINATOR_NAME_BYTES_MAX = 128;
 
     /// An epoch's beginning.
     ///
@@ -33,10 +33,10 @@ public final class EpochTable {
     ///     the master
     public record Start(long epoch, long offset, String coordinator) {}
 
-    private final List<Start> starts;
+    private final List<Start> epochStarts;
 
-    private EpochTable(List<Start> starts) {
-        this.starts = starts;
+    private EpochTable(List<Start> epochStarts) {
+        this.epochStarts = epochStarts;
     }
 
     /// Creates a table from the starts of its epochs.
@@ -54,7 +54,7 @@ public final class EpochTable {
     public static boolean isStorable(long epoch, String coordinator) {
         return epoch > 0
                 && epoch <= EPOCH_OR_OFFSET_MAX
-                && coordinator.getBytes(StandardCharsets.UTF_8).length <= COORDINATOR_BYTES_MAX
+                && coordinator.getBytes(StandardCharsets.UTF_8).length <= COORDINATOR_NAME_BYTES_MAX
                 && coordinator.indexOf('\n') < 0
                 && coordinator.indexOf('\uFFFD') < 0; // it replaces malformed bytes, which changes the length
     }
@@ -68,10 +68,12 @@ public final class EpochTable {
             throw new IllegalArgumentException(
                     "epoch %d at %d does not follow %s".formatted(epoch, offset, last == null ? "nothing" : last));
         }
-        var longer = new ArrayList<>(starts);
-        longer.add(new Start(epoch, offset, coordinator));
+        var extendedStarts = new ArrayList<>(epochStarts);
+        extendedStarts.add(new Start(epoch, offset, coordinator));
         return new EpochTable(List.copyOf(
-                longer.size() <= EPOCHS_MAX ? longer : longer.subList(longer.size() - EPOCHS_MAX, longer.size())));
+                extendedStarts.size() <= EPOCHS_MAX
+                        ? extendedStarts
+                        : extendedStarts.subList(extendedStarts.size() - EPOCHS_MAX, extendedStarts.size())));
     }
 
     /// Whether an epoch may begin after the last one: it is newer, or has the same number but another coordinator.
@@ -85,31 +87,31 @@ public final class EpochTable {
     /// This table as it was when the journal ended at `end`: without the epochs that begin there or later.
     public EpochTable truncatedAt(long end) {
         return new EpochTable(
-                starts.stream().filter(start -> start.offset() < end).toList());
+                epochStarts.stream().filter(start -> start.offset() < end).toList());
     }
 
-    public List<Start> starts() {
-        return starts;
+    public List<Start> epochStarts() {
+        return epochStarts;
     }
 
     public @Nullable Start last() {
-        return starts.isEmpty() ? null : starts.getLast();
+        return epochStarts.isEmpty() ? null : epochStarts.getLast();
     }
 
     /// The newest epoch; 0 if there is none.
     public long epoch() {
-        return starts.isEmpty() ? 0 : starts.getLast().epoch();
+        return epochStarts.isEmpty() ? 0 : epochStarts.getLast().epoch();
     }
 
-    /// The epoch of the byte at `offset`; 0 if it is older than the table.
-    public long epochAt(long offset) {
-        long found = 0;
-        for (var start : starts) {
-            if (start.offset() <= offset) {
-                found = start.epoch();
+    /// The epoch of the byte at `journalPosition`; 0 if it is older than the table.
+    public long epochAt(long journalPosition) {
+        long epoch = 0;
+        for (var start : epochStarts) {
+            if (start.offset() <= journalPosition) {
+                epoch = start.epoch();
             }
         }
-        return found;
+        return epoch;
     }
 
     /// The position up to which two journals have the same bytes: the end of their last common epoch, in whichever
@@ -119,8 +121,8 @@ public final class EpochTable {
     /// @param otherEnd where the journal of `other` ends
     /// @return -1 if they share no epoch, so that the position is unknown
     public long commonPrefixEnd(long end, EpochTable other, long otherEnd) {
-        for (int i = starts.size() - 1; i >= 0; i--) {
-            int j = other.starts.indexOf(starts.get(i));
+        for (int i = epochStarts.size() - 1; i >= 0; i--) {
+            int j = other.epochStarts.indexOf(epochStarts.get(i));
             if (j >= 0) {
                 return Math.min(endOf(i, end), other.endOf(j, otherEnd));
             }
@@ -129,21 +131,21 @@ public final class EpochTable {
     }
 
     private long endOf(int index, long end) {
-        return index + 1 < starts.size() ? starts.get(index + 1).offset() : end;
+        return index + 1 < epochStarts.size() ? epochStarts.get(index + 1).offset() : end;
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof EpochTable table && starts.equals(table.starts);
+        return other instanceof EpochTable table && epochStarts.equals(table.epochStarts);
     }
 
     @Override
     public int hashCode() {
-        return starts.hashCode();
+        return epochStarts.hashCode();
     }
 
     @Override
     public String toString() {
-        return starts.toString();
+        return epochStarts.toString();
     }
 }

@@ -11,7 +11,8 @@ import java.util.function.LongSupplier;
 ///
 /// The journal and the thread that writes the file report to it. Thread-safe.
 public final class FileProgress {
-    /// How far the file may lag before [writes pause][#isCongested()], if memory allows. They resume at half of it.
+    /// How far the file may lag before [writes pause][#isLaggingTooFar()], if memory allows. They resume at half
+    /// of it.
     public static final long LAG_BYTES_MAX = ProcessMemoryLimit.ofProcess().singleBufferBytesMax(64L << 20, 4);
 
     /// More than any lag.
@@ -19,29 +20,29 @@ public final class FileProgress {
 
     private static final long NO_FILE = -1;
 
-    private final LongSupplier journalEnd;
+    private final LongSupplier journalEndPosition;
     private final BacklogLimits backlogLimits;
     private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
-    private Runnable congestionListener = () -> {};
+    private Runnable lagStateListener = () -> {};
 
     private volatile long writtenPosition = NO_FILE;
-    private volatile long diskReserveBytes = UNLIMITED_BYTES;
+    private volatile long journalBytesCoveredByReserve = UNLIMITED_BYTES;
     private volatile Runnable reservedPositionListener = () -> {};
     private volatile long durablePosition;
     private volatile boolean hasFile;
-    private volatile boolean isCongested;
-    private volatile long resetGeneration;
+    private volatile boolean isLaggingTooFar;
+    private volatile long journalResetCount;
 
     @GuardedBy("this")
-    private long lastChunkStart;
+    private long lastChunkStartPosition;
 
     @GuardedBy("this")
     private long pendingSnapshotBytes;
 
-    /// @param journalEnd the position at which the next record will begin
-    FileProgress(LongSupplier journalEnd, BacklogLimits backlogLimits) {
+    /// @param journalEndPosition the position at which the next record will begin
+    FileProgress(LongSupplier journalEndPosition, BacklogLimits backlogLimits) {
         this.backlogLimits = backlogLimits;
-        this.journalEnd = journalEnd;
+        this.journalEndPosition = journalEndPosition;
     }
 
     /// The position up to which the records are on disk. With `appendfsync no`, this is the position of the last
@@ -60,7 +61,7 @@ public final class FileProgress {
     /// [DiskReserve].
     public long diskReservedPosition() {
         long writtenEnd = writtenPosition;
-        return writtenEnd == NO_FILE ? Long.MAX_VALUE : writtenEnd + diskReserveBytes;
+        return writtenEnd == NO_FILE ? Long.MAX_VALUE : writtenEnd + journalBytesCoveredByReserve;
     }
 
     /// Sets the listener that is called when [#diskReservedPosition()] may have advanced. It must not block.
@@ -70,7 +71,7 @@ public final class FileProgress {
 
     /// Reports for how many bytes of the journal there is space beyond [#writtenPosition()].
     void setDiskReserveBytes(long bytes) {
-        diskReserveBytes = bytes;
+        journalBytesCoveredByReserve = bytes;
         reservedPositionListener.run();
     }
 
@@ -84,24 +85,24 @@ public final class FileProgress {
     /// How many bytes the file is behind; 0 if there is none.
     public long lagBytes() {
         long writtenEnd = writtenPosition;
-        return writtenEnd == NO_FILE ? 0 : Math.max(0, journalEnd.getAsLong() - writtenEnd);
+        return writtenEnd == NO_FILE ? 0 : Math.max(0, journalEndPosition.getAsLong() - writtenEnd);
     }
 
     /// How many bytes of the journal and of a snapshot are still in memory, waiting to be written to disk. May be
     /// slightly out of date.
     public synchronized long unwrittenBytes() {
-        return pendingSnapshotBytes + (writtenPosition == NO_FILE ? 0 : lastChunkStart - writtenPosition);
+        return pendingSnapshotBytes + (writtenPosition == NO_FILE ? 0 : lastChunkStartPosition - writtenPosition);
     }
 
     /// Whether the disk is so far behind that writes must pause, to limit the memory that unwritten data takes.
-    public boolean isCongested() {
-        return isCongested;
+    public boolean isLaggingTooFar() {
+        return isLaggingTooFar;
     }
 
-    /// Sets the listener for changes of [#isCongested()]. It is called with locks held, so it must leave the work to
-    /// another thread.
-    public void setCongestionListener(Runnable listener) {
-        congestionListener = listener;
+    /// Sets the listener for changes of [#isLaggingTooFar()]. It is called with locks held, so it must leave the
+    /// work to another thread.
+    public void setLagStateListener(Runnable listener) {
+        lagStateListener = listener;
     }
 
     /// Adds a listener for [#durable()]. It is called whenever the position changes. It is also called when waiting
@@ -113,30 +114,30 @@ public final class FileProgress {
 
     /// How often the journal was reset. The thread that writes the file may notice a reset late, so its reports are
     /// ignored until they carry the current generation.
-    public long resetGeneration() {
-        return resetGeneration;
+    public long journalResetCount() {
+        return journalResetCount;
     }
 
-    void markWrittenTo(long position, long reportedGeneration) {
+    void markWrittenTo(long position, long reportedResetCount) {
         synchronized (this) {
-            if (reportedGeneration == resetGeneration) {
+            if (reportedResetCount == journalResetCount) {
                 writtenPosition = position;
-                updateCongestion();
+                updateLagState();
             }
         }
         reservedPositionListener.run();
     }
 
     /// Reports how many bytes of a snapshot are in memory, waiting to be written. They also count towards
-    /// [#isCongested()]. Called by the thread that writes the snapshot.
+    /// [#isLaggingTooFar()]. Called by the thread that writes the snapshot.
     public synchronized void setPendingSnapshotBytes(long bytes) {
         pendingSnapshotBytes = bytes;
-        updateCongestion();
+        updateLagState();
     }
 
-    void markDurableTo(long position, long reportedGeneration) {
+    void markDurableTo(long position, long reportedResetCount) {
         synchronized (this) {
-            if (reportedGeneration != resetGeneration) {
+            if (reportedResetCount != journalResetCount) {
                 return;
             }
             durablePosition = position;
@@ -150,15 +151,15 @@ public final class FileProgress {
             writtenPosition = NO_FILE;
             durablePosition = 0;
             hasFile = false;
-            updateCongestion();
+            updateLagState();
         }
         notifyDurableListeners();
     }
 
     /// Called with the journal's lock, when a chunk was added at this position.
-    synchronized void onChunkAdded(long base) {
-        lastChunkStart = base;
-        updateCongestion();
+    synchronized void onChunkAdded(long chunkStartPosition) {
+        lastChunkStartPosition = chunkStartPosition;
+        updateLagState();
     }
 
     /// Called with the journal's lock, when the journal was reset to this position. [#notifyDurableListeners()]
@@ -166,8 +167,8 @@ public final class FileProgress {
     synchronized void onJournalReset(long position) {
         durablePosition = 0;
         hasFile = false;
-        long next = resetGeneration + 1;
-        resetGeneration = next;
+        long newResetCount = journalResetCount + 1;
+        journalResetCount = newResetCount;
         if (writtenPosition != NO_FILE) {
             writtenPosition = position;
         }
@@ -184,13 +185,13 @@ public final class FileProgress {
     /// The lag is measured only up to the start of the last chunk. Asking for the journal's exact end could deadlock:
     /// that call may wait for a thread that waits for the journal's lock.
     @GuardedBy("this")
-    private void updateCongestion() {
-        long lag = unwrittenBytes();
-        boolean before = isCongested;
-        long lagMax = backlogLimits.capLagIfMemoryExhausted(LAG_BYTES_MAX);
-        isCongested = lag > (before ? lagMax / 2 : lagMax);
-        if (isCongested != before) {
-            congestionListener.run();
+    private void updateLagState() {
+        long lagBytes = unwrittenBytes();
+        boolean wasLagging = isLaggingTooFar;
+        long lagBytesMax = backlogLimits.capLagIfMemoryExhausted(LAG_BYTES_MAX);
+        isLaggingTooFar = lagBytes > (wasLagging ? lagBytesMax / 2 : lagBytesMax);
+        if (isLaggingTooFar != wasLagging) {
+            lagStateListener.run();
         }
     }
 }

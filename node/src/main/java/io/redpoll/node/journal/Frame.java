@@ -37,92 +37,95 @@ public final class Frame {
     public static final int FLAG_TRANSACTION = 1;
 
     /// The payload is the 8 bytes of an epoch's number, then the coordinator's name in UTF-8.
-    public static final int FLAG_EPOCH = 2;
+    public static final int FLAG_EPOCH_START = 2;
 
     /// The payload means nothing; it only moves the position.
     public static final int FLAG_NOOP = 4;
 
     private static final MemorySegment ALL_MEMORY = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
-    private static final VarHandle LENGTH_HANDLE =
+    private static final VarHandle PAYLOAD_LENGTH_HANDLE =
             ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN).varHandle().withInvokeExactBehavior();
 
     private Frame() {}
 
-    /// The size of a frame whose payload has `length` bytes, including header and padding.
-    public static int sizeForPayload(int length) {
-        return (HEADER_BYTES + length + 7) & ~7;
+    /// The size of a frame whose payload has `payloadBytes` bytes, including header and padding.
+    public static int frameBytesForPayload(int payloadBytes) {
+        return (HEADER_BYTES + payloadBytes + 7) & ~7;
     }
 
     /// The payload's length; 0 while the frame is not published.
-    public static int payloadLength(long frame) {
-        return (int) LENGTH_HANDLE.getAcquire(ALL_MEMORY, frame);
+    public static int payloadLength(long frameAddress) {
+        return (int) PAYLOAD_LENGTH_HANDLE.getAcquire(ALL_MEMORY, frameAddress);
     }
 
     /// Bytes from this frame to the next.
-    public static int totalBytes(long frame) {
-        return sizeForPayload(payloadLength(frame));
+    public static int totalBytes(long frameAddress) {
+        return frameBytesForPayload(payloadLength(frameAddress));
     }
 
     /// The record's hash slot: 0–16383, or [#NO_SLOT].
-    public static int slot(long frame) {
-        return Memory.getShort(frame + 4) & 0xffff;
+    public static int slot(long frameAddress) {
+        return Memory.getShort(frameAddress + 4) & 0xffff;
     }
 
-    public static int db(long frame) {
-        return Memory.getByte(frame + 6) & 0xff;
+    public static int db(long frameAddress) {
+        return Memory.getByte(frameAddress + 6) & 0xff;
     }
 
-    public static int flags(long frame) {
-        return Memory.getByte(frame + 7) & 0xff;
+    public static int flags(long frameAddress) {
+        return Memory.getByte(frameAddress + 7) & 0xff;
     }
 
     /// Address of the payload.
-    public static long payloadAddress(long frame) {
-        return frame + HEADER_BYTES;
+    public static long payloadAddress(long frameAddress) {
+        return frameAddress + HEADER_BYTES;
     }
 
-    static void writeHeader(long frame, int db, int slot, int flags) {
+    static void writeHeader(long frameAddress, int db, int slot, int flags) {
         assert db <= DB_MAX;
-        Memory.putInt(frame + 4, (slot & 0xffff) | (db << 16) | (flags << 24));
+        Memory.putInt(frameAddress + 4, (slot & 0xffff) | (db << 16) | (flags << 24));
     }
 
     /// Makes the frame visible to readers by writing its length. The rest of the frame must already be written. Pairs
     /// with the acquire in [#payloadLength(long)].
-    static void publishToReaders(long frame, int length) {
-        LENGTH_HANDLE.setRelease(ALL_MEMORY, frame, length);
+    static void publishToReaders(long frameAddress, int payloadBytes) {
+        PAYLOAD_LENGTH_HANDLE.setRelease(ALL_MEMORY, frameAddress, payloadBytes);
     }
 
     /// Checks the structure of frames from a peer, so that they can be read safely.
     ///
     /// @throws IllegalArgumentException if the bytes are not whole frames
     public static void requireWholeFrames(long address, long length) {
-        long at = 0;
-        while (at < length) {
-            int payload = length - at < HEADER_BYTES ? 0 : payloadLength(address + at);
-            if (payload <= 0 || payload > length - at || sizeForPayload(payload) > length - at) {
-                throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(at, length));
+        long offset = 0;
+        while (offset < length) {
+            int payloadBytes = length - offset < HEADER_BYTES ? 0 : payloadLength(address + offset);
+            if (payloadBytes <= 0
+                    || payloadBytes > length - offset
+                    || frameBytesForPayload(payloadBytes) > length - offset) {
+                throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(offset, length));
             }
-            if ((flags(address + at) & FLAG_EPOCH) != 0 && !hasValidEpoch(address + at)) {
-                throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(at));
+            if ((flags(address + offset) & FLAG_EPOCH_START) != 0 && !hasValidEpoch(address + offset)) {
+                throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(offset));
             }
-            at += sizeForPayload(payload);
+            offset += frameBytesForPayload(payloadBytes);
         }
     }
 
-    private static boolean hasValidEpoch(long frame) {
-        int nameBytes = payloadLength(frame) - Long.BYTES;
-        if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_BYTES_MAX) {
+    private static boolean hasValidEpoch(long frameAddress) {
+        int nameBytes = payloadLength(frameAddress) - Long.BYTES;
+        if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_NAME_BYTES_MAX) {
             return false;
         }
-        var start = parseEpochStart(frame, 0);
+        var start = parseEpochStart(frameAddress, 0);
         return EpochTable.isStorable(start.epoch(), start.coordinator()) && Epochs.isPlausible(start.epoch());
     }
 
     /// Parses an EPOCH frame.
-    static EpochTable.Start parseEpochStart(long frame, long position) {
-        long payload = payloadAddress(frame);
-        var name = new byte[payloadLength(frame) - Long.BYTES];
-        Memory.copy(payload + Long.BYTES, name, 0, name.length);
-        return new EpochTable.Start(Memory.getLong(payload), position, new String(name, StandardCharsets.UTF_8));
+    static EpochTable.Start parseEpochStart(long frameAddress, long position) {
+        long payloadAddress = payloadAddress(frameAddress);
+        var coordinatorName = new byte[payloadLength(frameAddress) - Long.BYTES];
+        Memory.copy(payloadAddress + Long.BYTES, coordinatorName, 0, coordinatorName.length);
+        return new EpochTable.Start(
+                Memory.getLong(payloadAddress), position, new String(coordinatorName, StandardCharsets.UTF_8));
     }
 }

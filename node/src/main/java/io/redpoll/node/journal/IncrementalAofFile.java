@@ -11,22 +11,23 @@ final class IncrementalAofFile {
     private final Disk.DiskFile file;
     private final AtomicLong fileBytes = new AtomicLong();
     private volatile long syncedBytes;
-    private int lastCrc;
+    private int lastBatchCrc;
 
-    private IncrementalAofFile(Manifest.Entry manifestEntry, Disk.DiskFile file, long fileBytes, int lastCrc) {
+    private IncrementalAofFile(Manifest.Entry manifestEntry, Disk.DiskFile file, long fileBytes, int lastBatchCrc) {
         this.manifestEntry = manifestEntry;
         this.file = file;
         this.fileBytes.set(fileBytes);
         this.syncedBytes = fileBytes;
-        this.lastCrc = lastCrc;
+        this.lastBatchCrc = lastBatchCrc;
     }
 
     /// Continues a file that was loaded. First makes sure that the loaded data is on disk.
-    static IncrementalAofFile reopen(Disk disk, Path directory, Manifest.Entry entry, int crc) throws IOException {
+    static IncrementalAofFile reopen(Disk disk, Path directory, Manifest.Entry entry, int lastBatchCrc)
+            throws IOException {
         var path = directory.resolve(entry.name());
         var file = disk.openForAppend(path);
         file.sync();
-        return new IncrementalAofFile(entry, file, disk.size(path), crc);
+        return new IncrementalAofFile(entry, file, disk.size(path), lastBatchCrc);
     }
 
     /// Creates a file with its first annotation, the epoch history and, if enabled, a timestamp. The content is durable
@@ -37,15 +38,15 @@ final class IncrementalAofFile {
     static IncrementalAofFile create(
             Disk.DiskFile file,
             Manifest.Entry entry,
-            long position,
+            long startPosition,
             EpochTable epochs,
             AofBatch batch,
             AofBatch.FullDisk fullDiskHandler)
             throws IOException {
         var increment = new IncrementalAofFile(entry, file, 0, 0);
-        batch.beginFile(position, epochs.epoch());
-        for (var start : epochs.starts()) {
-            batch.addLine(Annotation.historyLine(start));
+        batch.resetForNewFile(startPosition, epochs.epoch());
+        for (var start : epochs.epochStarts()) {
+            batch.addLine(Annotation.pastEpochLine(start));
         }
         batch.addTimestampIfChanged();
         increment.append(batch, fullDiskHandler);
@@ -62,15 +63,15 @@ final class IncrementalAofFile {
     }
 
     void append(AofBatch batch, AofBatch.FullDisk fullDiskHandler) throws IOException {
-        long size = batch.bytesToWrite();
-        lastCrc = batch.write(file, lastCrc, fullDiskHandler);
-        fileBytes.addAndGet(size);
+        long batchBytes = batch.bytesToWrite();
+        lastBatchCrc = batch.writeAndReturnCrc(file, lastBatchCrc, fullDiskHandler);
+        fileBytes.addAndGet(batchBytes);
     }
 
     void sync() throws IOException {
-        long written = fileBytes.get();
+        long writtenBytes = fileBytes.get();
         file.sync();
-        syncedBytes = written;
+        syncedBytes = writtenBytes;
     }
 
     /// Like [#sync()], but removes the new bytes if it fails: see [Disk#syncOrTruncate]. Only for the writer's thread.

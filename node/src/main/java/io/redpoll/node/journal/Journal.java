@@ -62,7 +62,7 @@ public final class Journal implements AutoCloseable {
 
     private final int chunkBytes;
     private final BacklogLimits backlogLimits;
-    private final ChunkMemory memory = new ChunkMemory();
+    private final ChunkMemory chunkMemory = new ChunkMemory();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition currentChunkChanged = lock.newCondition();
     private final FileProgress fileProgress;
@@ -71,7 +71,7 @@ public final class Journal implements AutoCloseable {
     private volatile boolean isRecording;
     private volatile boolean isReplicatingFromMaster;
     private volatile JournalConfig config;
-    private volatile EpochTable epochs = EpochTable.EMPTY;
+    private volatile EpochTable epochHistory = EpochTable.EMPTY;
     private volatile Reader[] readers = {};
 
     @SuppressWarnings("unused") // set by SLEEPERS
@@ -115,7 +115,7 @@ public final class Journal implements AutoCloseable {
         this.config = config;
         this.chunkBytes = chunkBytes;
         oldestChunk = newChunk(chunkBytes);
-        oldestChunk.open(0, 0);
+        oldestChunk.resetForUse(0, 0);
         currentChunk = oldestChunk;
         publishedEndChunk = oldestChunk;
     }
@@ -139,7 +139,7 @@ public final class Journal implements AutoCloseable {
 
     /// `appendfsync`
     public JournalConfig.Fsync fsyncPolicy() {
-        return config.fsync();
+        return config.fsyncPolicy();
     }
 
     /// Appends one record and returns its end position. The bytes are copied before this returns.
@@ -148,75 +148,76 @@ public final class Journal implements AutoCloseable {
     ///
     /// @param slot 0–16383 or [Frame#NO_SLOT]; records keep their order if the callers order their appends
     /// @param flags the flags defined in [Frame]
-    /// @param length the length of the payload, at least 1
+    /// @param payloadBytes the length of the payload, at least 1
     /// @return the position in bytes since the journal began; never 0
-    public long append(int db, int slot, int flags, long address, int length) {
-        assert length > 0;
-        int size = Frame.sizeForPayload(length);
+    public long append(int db, int slot, int flags, long payloadAddress, int payloadBytes) {
+        assert payloadBytes > 0;
+        int frameBytes = Frame.frameBytesForPayload(payloadBytes);
         var chunk = currentChunk;
-        long start = chunk.reserve(size);
-        if (start + size > chunk.capacity) {
-            return appendToNextChunk(chunk, start, db, slot, flags, address, length);
+        long offsetInChunk = chunk.reserveAndGetOffset(frameBytes);
+        if (offsetInChunk + frameBytes > chunk.capacityBytes) {
+            return appendToNextChunk(chunk, offsetInChunk, db, slot, flags, payloadAddress, payloadBytes);
         }
-        return writeFrame(chunk, start, db, slot, flags, address, length);
+        return writeFrame(chunk, offsetInChunk, db, slot, flags, payloadAddress, payloadBytes);
     }
 
     private long appendToNextChunk(
-            Chunk full, long reservedOffset, int db, int slot, int flags, long address, int length) {
-        int size = Frame.sizeForPayload(length);
-        var chunk = full;
-        long start = reservedOffset;
-        while (start + size > chunk.capacity) {
-            if (start <= chunk.capacity) {
-                chunk = sealAndAddChunk(chunk, start, size);
-                start = 0;
+            Chunk fullChunk, long reservedOffset, int db, int slot, int flags, long address, int length) {
+        int frameBytes = Frame.frameBytesForPayload(length);
+        var chunk = fullChunk;
+        long offsetInChunk = reservedOffset;
+        while (offsetInChunk + frameBytes > chunk.capacityBytes) {
+            if (offsetInChunk <= chunk.capacityBytes) {
+                chunk = sealAndAddChunk(chunk, offsetInChunk, frameBytes);
+                offsetInChunk = 0;
             } else {
-                chunk = awaitSealed(chunk);
-                start = chunk.reserve(size);
+                chunk = awaitNextChunk(chunk);
+                offsetInChunk = chunk.reserveAndGetOffset(frameBytes);
             }
         }
-        return writeFrame(chunk, start, db, slot, flags, address, length);
+        return writeFrame(chunk, offsetInChunk, db, slot, flags, address, length);
     }
 
-    private long writeFrame(Chunk chunk, long start, int db, int slot, int flags, long address, int length) {
-        long frame = chunk.address + start;
-        long end = chunk.startPosition + start + Frame.sizeForPayload(length);
-        Frame.writeHeader(frame, db, slot, flags);
-        Memory.copy(address, Frame.payloadAddress(frame), length);
-        Frame.publishToReaders(frame, length);
+    private long writeFrame(
+            Chunk chunk, long offsetInChunk, int db, int slot, int flags, long payloadAddress, int payloadBytes) {
+        long frameAddress = chunk.address + offsetInChunk;
+        long endPosition = chunk.startPosition + offsetInChunk + Frame.frameBytesForPayload(payloadBytes);
+        Frame.writeHeader(frameAddress, db, slot, flags);
+        Memory.copy(payloadAddress, Frame.payloadAddress(frameAddress), payloadBytes);
+        Frame.publishToReaders(frameAddress, payloadBytes);
         if (sleepers != 0) {
             wakeAllReaders();
         }
-        return end;
+        return endPosition;
     }
 
     Chunk currentChunk() {
         return currentChunk;
     }
 
-    /// Called by the one thread whose reservation exceeded the chunk: adds a new chunk, whose first `size` bytes belong
-    /// to the caller.
-    Chunk sealAndAddChunk(Chunk full, long limit, int size) {
-        var next = addChunk(full, limit, size);
-        if (size > chunkBytes) {
-            ChunkMemory.prefaultPages(next.address, size);
+    /// Called by the one thread whose reservation exceeded the chunk: adds a new chunk, whose first
+    /// `reservedBytes` bytes belong to the caller.
+    Chunk sealAndAddChunk(Chunk fullChunk, long usedBytes, int reservedBytes) {
+        var next = addChunk(fullChunk, usedBytes, reservedBytes);
+        if (reservedBytes > chunkBytes) {
+            ChunkMemory.prefaultPages(next.address, reservedBytes);
         }
         return next;
     }
 
-    private Chunk addChunk(Chunk full, long limit, int size) {
+    private Chunk addChunk(Chunk fullChunk, long usedBytes, int reservedBytes) {
         lock.lock();
         try {
-            var spare = size <= chunkBytes ? spareChunks.poll() : null;
-            var next = spare != null ? spare : newChunk(Math.max(size, chunkBytes));
-            next.open(full.startPosition + limit, size);
-            full.sealedBytes = limit;
-            full.next = next;
+            var spare = reservedBytes <= chunkBytes ? spareChunks.poll() : null;
+            var next = spare != null ? spare : newChunk(Math.max(reservedBytes, chunkBytes));
+            next.resetForUse(fullChunk.startPosition + usedBytes, reservedBytes);
+            fullChunk.usedBytesWhenSealed = usedBytes;
+            fullChunk.next = next;
             currentChunk = next;
             currentChunkChanged.signalAll();
             dropLaggingReaders(next.startPosition);
-            if (readers.length == 0 || isShortOfMemory(size)) {
-                recycleChunks(dropConsumedChunks(size));
+            if (readers.length == 0 || isShortOfMemory(reservedBytes)) {
+                recycleChunks(dropConsumedChunks(reservedBytes));
             }
             fileProgress.onChunkAdded(next.startPosition);
             return next;
@@ -225,13 +226,13 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    /// Waits until another thread has sealed `full`.
-    private Chunk awaitSealed(Chunk full) {
+    /// Waits until another thread has sealed `fullChunk`.
+    private Chunk awaitNextChunk(Chunk fullChunk) {
         lock.lock();
         try {
             // The second condition is needed because `full` may have been reused meanwhile, and be the current chunk
             // again.
-            while (currentChunk == full && full.tail() > full.capacity) {
+            while (currentChunk == fullChunk && fullChunk.tail() > fullChunk.capacityBytes) {
                 currentChunkChanged.awaitUninterruptibly();
             }
             return currentChunk;
@@ -248,50 +249,50 @@ public final class Journal implements AutoCloseable {
 
     private void wakeAllReaders() {
         for (var reader : readers) {
-            reader.wake();
+            reader.wakeIfAwaitingAppend();
         }
     }
 
-    void addToSleepingReaderCount(int change) {
-        int ignored = (int) SLEEPING_READER_COUNT_HANDLE.getAndAdd(this, change);
+    void addToSleepingReaderCount(int delta) {
+        int ignored = (int) SLEEPING_READER_COUNT_HANDLE.getAndAdd(this, delta);
     }
 
     /// Appends frames at the positions they have in the master's journal. Only one thread may append.
     ///
-    /// @param offset the position of the first frame; must be [#end()]
+    /// @param expectedEndPosition the position of the first frame; must be [#end()]
     /// @param length the total length of the frames, which must be complete
     /// @return the position after the last frame
-    /// @throws IllegalArgumentException if `offset` is not the journal's end, or if the bytes are not whole frames;
-    ///     nothing was appended
-    public long appendFrames(long offset, long address, long length) {
-        requireEndsAt(offset);
+    /// @throws IllegalArgumentException if `expectedEndPosition` is not the journal's end, or if the bytes are not
+    ///     whole frames; nothing was appended
+    public long appendFrames(long expectedEndPosition, long address, long length) {
+        requireEndsAt(expectedEndPosition);
         Frame.requireWholeFrames(address, length);
         if (!isReplicatingFromMaster) {
             isReplicatingFromMaster = true;
         }
-        long done = 0;
-        while (done < length) {
-            long groupBytes = Frame.totalBytes(address + done);
-            while (done + groupBytes < length) {
-                long longer = groupBytes + Frame.totalBytes(address + done + groupBytes);
-                if (longer > FRAME_GROUP_BYTES_MAX) {
+        long appendedBytes = 0;
+        while (appendedBytes < length) {
+            long groupBytes = Frame.totalBytes(address + appendedBytes);
+            while (appendedBytes + groupBytes < length) {
+                long bytesWithNextFrame = groupBytes + Frame.totalBytes(address + appendedBytes + groupBytes);
+                if (bytesWithNextFrame > FRAME_GROUP_BYTES_MAX) {
                     break;
                 }
-                groupBytes = longer;
+                groupBytes = bytesWithNextFrame;
             }
-            appendFrameGroup(address + done, (int) groupBytes);
-            done += groupBytes;
+            appendFrameGroup(address + appendedBytes, (int) groupBytes);
+            appendedBytes += groupBytes;
         }
-        return offset + length;
+        return expectedEndPosition + length;
     }
 
     /// Checks that frames for this position can be appended.
     ///
     /// @throws IllegalArgumentException if it is not the journal's end
-    public void requireEndsAt(long offset) {
-        if (offset != end()) {
+    public void requireEndsAt(long expectedEndPosition) {
+        if (expectedEndPosition != end()) {
             throw new IllegalArgumentException(
-                    "frames for position %d, the journal ends at %d".formatted(offset, end()));
+                    "frames for position %d, the journal ends at %d".formatted(expectedEndPosition, end()));
         }
     }
 
@@ -302,31 +303,31 @@ public final class Journal implements AutoCloseable {
 
     private void appendFrameGroup(long address, int groupBytes) {
         var chunk = currentChunk;
-        long start = chunk.reserve(groupBytes);
-        while (start + groupBytes > chunk.capacity) {
-            if (start <= chunk.capacity) {
-                chunk = sealAndAddChunk(chunk, start, groupBytes);
-                start = 0;
+        long offsetInChunk = chunk.reserveAndGetOffset(groupBytes);
+        while (offsetInChunk + groupBytes > chunk.capacityBytes) {
+            if (offsetInChunk <= chunk.capacityBytes) {
+                chunk = sealAndAddChunk(chunk, offsetInChunk, groupBytes);
+                offsetInChunk = 0;
             } else {
-                chunk = awaitSealed(chunk);
-                start = chunk.reserve(groupBytes);
+                chunk = awaitNextChunk(chunk);
+                offsetInChunk = chunk.reserveAndGetOffset(groupBytes);
             }
         }
         for (int at = 0; at < groupBytes; at += Frame.totalBytes(address + at)) {
-            addEpochOf(address + at, chunk.startPosition + start + at);
+            addEpochIfFrameStartsOne(address + at, chunk.startPosition + offsetInChunk + at);
         }
         // Readers reach the later frames only after the first one, whose length is written last.
-        long frame = chunk.address + start;
-        Memory.copy(address + 4, frame + 4, groupBytes - 4);
-        Frame.publishToReaders(frame, Frame.payloadLength(address));
+        long frameAddress = chunk.address + offsetInChunk;
+        Memory.copy(address + 4, frameAddress + 4, groupBytes - 4);
+        Frame.publishToReaders(frameAddress, Frame.payloadLength(address));
         wakeSleepingReaders();
     }
 
-    private void addEpochOf(long frame, long position) {
-        if ((Frame.flags(frame) & Frame.FLAG_EPOCH) != 0) {
-            var start = Frame.parseEpochStart(frame, position);
-            if (epochs.canAppendEpoch(start.epoch(), start.coordinator())) {
-                epochs = epochs.withEpoch(start.epoch(), start.offset(), start.coordinator());
+    private void addEpochIfFrameStartsOne(long frameAddress, long position) {
+        if ((Frame.flags(frameAddress) & Frame.FLAG_EPOCH_START) != 0) {
+            var start = Frame.parseEpochStart(frameAddress, position);
+            if (epochHistory.canAppendEpoch(start.epoch(), start.coordinator())) {
+                epochHistory = epochHistory.withEpoch(start.epoch(), start.offset(), start.coordinator());
             }
         }
     }
@@ -335,12 +336,14 @@ public final class Journal implements AutoCloseable {
     public long end() {
         while (true) {
             var chunk = currentChunk;
-            long base = chunk.startPosition;
-            long tail = chunk.tail();
+            long chunkStartPosition = chunk.startPosition;
+            long reservedEndOffset = chunk.tail();
             // The tail is beyond the capacity: another thread is about to seal the chunk, and only that thread knows
             // its end.
-            if (tail <= chunk.capacity && chunk == currentChunk && base == chunk.startPosition) {
-                return base + tail;
+            if (reservedEndOffset <= chunk.capacityBytes
+                    && chunk == currentChunk
+                    && chunkStartPosition == chunk.startPosition) {
+                return chunkStartPosition + reservedEndOffset;
             }
             Thread.onSpinWait();
         }
@@ -348,7 +351,7 @@ public final class Journal implements AutoCloseable {
 
     /// The position up to which every record has been published. Equal to [#end()] while no append is in progress, for
     /// instance under all slot locks.
-    public long publishedEnd() {
+    public long publishedEndPosition() {
         lock.lock();
         try {
             advancePublishedEnd();
@@ -363,15 +366,15 @@ public final class Journal implements AutoCloseable {
     private void advancePublishedEnd() {
         while (true) {
             var chunk = publishedEndChunk;
-            while (publishedBytesInChunk < chunk.capacity) {
-                int length = Frame.payloadLength(chunk.address + publishedBytesInChunk);
-                if (length == 0) {
+            while (publishedBytesInChunk < chunk.capacityBytes) {
+                int payloadBytes = Frame.payloadLength(chunk.address + publishedBytesInChunk);
+                if (payloadBytes == 0) {
                     break;
                 }
-                publishedBytesInChunk += Frame.sizeForPayload(length);
+                publishedBytesInChunk += Frame.frameBytesForPayload(payloadBytes);
             }
             var next = chunk.next;
-            if (next == null || publishedBytesInChunk < chunk.sealedBytes) {
+            if (next == null || publishedBytesInChunk < chunk.usedBytesWhenSealed) {
                 return;
             }
             publishedEndChunk = next;
@@ -386,11 +389,11 @@ public final class Journal implements AutoCloseable {
 
     /// Bytes of memory in use.
     public long memoryBytes() {
-        return memory.allocatedBytes();
+        return chunkMemory.allocatedBytes();
     }
 
     /// Position of the oldest byte that a new reader can get.
-    public long backlogStart() {
+    public long backlogStartPosition() {
         lock.lock();
         try {
             return oldestChunk.startPosition;
@@ -399,61 +402,62 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    public EpochTable epochs() {
-        return epochs;
+    public EpochTable epochHistory() {
+        return epochHistory;
     }
 
     /// Begins an epoch by appending its EPOCH record, which is this master's first record. Does not activate the
     /// journal.
     ///
-    /// @param epoch newer than all in [#epochs()], or equal to the last one if the coordinator differs
+    /// @param epoch newer than all in [#epochHistory()], or equal to the last one if the coordinator differs
     /// @param coordinator the id of the epoch's creator, at most 128 bytes
     /// @return the position after the record
     public long beginEpoch(long epoch, String coordinator) {
-        var name = coordinator.getBytes(StandardCharsets.UTF_8);
-        if (name.length > EpochTable.COORDINATOR_BYTES_MAX) {
-            throw new IllegalArgumentException("a coordinator's name of %d bytes".formatted(name.length));
+        var coordinatorName = coordinator.getBytes(StandardCharsets.UTF_8);
+        if (coordinatorName.length > EpochTable.COORDINATOR_NAME_BYTES_MAX) {
+            throw new IllegalArgumentException("a coordinator's name of %d bytes".formatted(coordinatorName.length));
         }
-        if (!epochs.canAppendEpoch(epoch, coordinator)) {
-            throw new IllegalArgumentException("epoch %d is not newer than %d".formatted(epoch, epochs.epoch()));
+        if (!epochHistory.canAppendEpoch(epoch, coordinator)) {
+            throw new IllegalArgumentException("epoch %d is not newer than %d".formatted(epoch, epochHistory.epoch()));
         }
         isReplicatingFromMaster = false;
-        int length = Long.BYTES + name.length;
+        int payloadBytes = Long.BYTES + coordinatorName.length;
         try (var arena = Arena.ofConfined()) {
-            long payload = arena.allocate(length, 8).address();
-            Memory.putLong(payload, epoch);
-            Memory.copy(name, 0, payload + Long.BYTES, name.length);
-            long end = append(0, Frame.NO_SLOT, Frame.FLAG_EPOCH, payload, length);
-            epochs = epochs.withEpoch(epoch, end - Frame.sizeForPayload(length), coordinator);
-            return end;
+            long payloadAddress = arena.allocate(payloadBytes, 8).address();
+            Memory.putLong(payloadAddress, epoch);
+            Memory.copy(coordinatorName, 0, payloadAddress + Long.BYTES, coordinatorName.length);
+            long endPosition = append(0, Frame.NO_SLOT, Frame.FLAG_EPOCH_START, payloadAddress, payloadBytes);
+            epochHistory =
+                    epochHistory.withEpoch(epoch, endPosition - Frame.frameBytesForPayload(payloadBytes), coordinator);
+            return endPosition;
         }
     }
 
     /// Empties the journal and moves it to another position, after loading and after a full resynchronization. All
     /// readers are [lost][Reader#hasLostPosition()]. No thread may append meanwhile, so once the node serves
     /// clients, call it under all slot locks.
-    public void resetTo(long offset, EpochTable epochs) {
-        var dropped = new ArrayList<Chunk>();
+    public void resetTo(long position, EpochTable epochs) {
+        var chunksToRecycle = new ArrayList<Chunk>();
         lock.lock();
         try {
             for (var reader : readers) {
                 reader.markPositionLost();
             }
             var last = currentChunk;
-            last.sealedBytes = Math.min(last.stopReservations(), last.capacity);
-            var fresh = newChunk(chunkBytes);
-            fresh.open(offset, 0);
+            last.usedBytesWhenSealed = Math.min(last.stopReservations(), last.capacityBytes);
+            var emptyChunk = newChunk(chunkBytes);
+            emptyChunk.resetForUse(position, 0);
             for (@Nullable Chunk chunk = oldestChunk; chunk != null; chunk = chunk.next) {
-                dropChunk(chunk, dropped);
+                dropChunk(chunk, chunksToRecycle);
             }
-            oldestChunk = fresh;
-            publishedEndChunk = fresh;
+            oldestChunk = emptyChunk;
+            publishedEndChunk = emptyChunk;
             publishedBytesInChunk = 0;
-            currentChunk = fresh;
-            this.epochs = epochs;
-            fileProgress.onJournalReset(offset);
+            currentChunk = emptyChunk;
+            this.epochHistory = epochs;
+            fileProgress.onJournalReset(position);
             currentChunkChanged.signalAll();
-            recycleChunks(dropped);
+            recycleChunks(chunksToRecycle);
         } finally {
             lock.unlock();
         }
@@ -461,42 +465,42 @@ public final class Journal implements AutoCloseable {
         fileProgress.notifyDurableListeners(); // nobody needs to wait for the old history
     }
 
-    /// Creates a reader for a replica. `from` must be the start of a frame that is still in memory, or the
-    /// journal's end.
+    /// Creates a reader for a replica. `startPosition` must be the start of a frame that is still in memory, or
+    /// the journal's end.
     ///
     /// @return null if the position is not available
-    public @Nullable Reader openReader(long from) {
-        return openReader(from, true);
+    public @Nullable Reader openReader(long startPosition) {
+        return openReader(startPosition, true);
     }
 
-    /// @param isDroppable whether the reader is dropped if it is too far behind
+    /// @param isDroppedIfLagging whether the reader is dropped if it is too far behind
     @Nullable
-    Reader openReader(long from, boolean isDroppable) {
+    Reader openReader(long startPosition, boolean isDroppedIfLagging) {
         lock.lock();
         try {
-            if (from < oldestChunk.startPosition) {
+            if (startPosition < oldestChunk.startPosition) {
                 return null;
             }
             var chunk = oldestChunk;
-            while (chunk.isSealed() && from > chunk.endPosition() && chunk.next != null) {
+            while (chunk.isSealed() && startPosition > chunk.endPosition() && chunk.next != null) {
                 chunk = chunk.next;
             }
             long offset = 0;
-            while (chunk.startPosition + offset < from) {
-                int length = offset < chunk.capacity ? Frame.payloadLength(chunk.address + offset) : 0;
-                if (length == 0) {
+            while (chunk.startPosition + offset < startPosition) {
+                int payloadBytes = offset < chunk.capacityBytes ? Frame.payloadLength(chunk.address + offset) : 0;
+                if (payloadBytes == 0) {
                     return null;
                 }
-                offset += Frame.sizeForPayload(length);
+                offset += Frame.frameBytesForPayload(payloadBytes);
             }
-            if (chunk.startPosition + offset != from) {
+            if (chunk.startPosition + offset != startPosition) {
                 return null;
             }
-            var reader = new Reader(this, chunk, offset, isDroppable);
+            var reader = new Reader(this, chunk, offset, isDroppedIfLagging);
             chunk.readerCount++;
-            var more = Arrays.copyOf(readers, readers.length + 1);
-            more[readers.length] = reader;
-            readers = more;
+            var extendedReaders = Arrays.copyOf(readers, readers.length + 1);
+            extendedReaders[readers.length] = reader;
+            readers = extendedReaders;
             return reader;
         } finally {
             lock.unlock();
@@ -505,49 +509,49 @@ public final class Journal implements AutoCloseable {
 
     /// Moves a reader that has read all of its chunk to the next one. Frees what is no longer needed.
     @Nullable
-    Chunk advanceReader(Reader reader, Chunk passed) {
-        List<Chunk> dropped;
+    Chunk advanceReader(Reader reader, Chunk finishedChunk) {
+        List<Chunk> chunksToRecycle;
         Chunk next;
         lock.lock();
         try {
-            next = passed.next;
+            next = finishedChunk.next;
             if (next == null || reader.hasLostPosition()) {
                 return null;
             }
-            if (passed == publishedEndChunk) {
+            if (finishedChunk == publishedEndChunk) {
                 // The reader has passed every frame of this chunk, so all of them are published.
                 publishedEndChunk = next;
                 publishedBytesInChunk = 0;
             }
             next.readerCount++;
             reader.setChunk(next);
-            dropped = new ArrayList<>(dropConsumedChunks(0));
-            unpinChunk(passed, dropped);
+            chunksToRecycle = new ArrayList<>(dropConsumedChunks(0));
+            unpinChunk(finishedChunk, chunksToRecycle);
         } finally {
             lock.unlock();
         }
-        recycleChunks(dropped);
+        recycleChunks(chunksToRecycle);
         return next;
     }
 
     void closeReader(Reader reader, Chunk readerChunk) {
-        List<Chunk> dropped;
+        List<Chunk> chunksToRecycle;
         lock.lock();
         try {
             readers = Arrays.stream(readers).filter(each -> each != reader).toArray(Reader[]::new);
-            dropped = new ArrayList<>();
-            unpinChunk(readerChunk, dropped);
-            dropped.addAll(dropConsumedChunks(0));
+            chunksToRecycle = new ArrayList<>();
+            unpinChunk(readerChunk, chunksToRecycle);
+            chunksToRecycle.addAll(dropConsumedChunks(0));
         } finally {
             lock.unlock();
         }
-        recycleChunks(dropped);
+        recycleChunks(chunksToRecycle);
     }
 
-    private void unpinChunk(Chunk chunk, List<Chunk> dropped) {
+    private void unpinChunk(Chunk chunk, List<Chunk> chunksToRecycle) {
         chunk.readerCount--;
-        if (chunk.isDropped && chunk.readerCount == 0) {
-            dropped.add(chunk);
+        if (chunk.isRemovedFromBacklog && chunk.readerCount == 0) {
+            chunksToRecycle.add(chunk);
         }
     }
 
@@ -580,8 +584,8 @@ public final class Journal implements AutoCloseable {
     }
 
     private boolean isShortOfMemory(long neededBytes) {
-        long held = memory.allocatedBytes();
-        return backlogLimits.backlogBytesMax(held - neededBytes) < held;
+        long allocatedBytes = chunkMemory.allocatedBytes();
+        return backlogLimits.backlogBytesMax(allocatedBytes - neededBytes) < allocatedBytes;
     }
 
     /// Adds an empty chunk after a large record, because the last chunk cannot be freed.
@@ -589,17 +593,18 @@ public final class Journal implements AutoCloseable {
     private void sealLargeChunk() {
         var last = currentChunk;
         // The record fills its chunk, so the first further reservation finds the tail at the capacity.
-        if (last.capacity > chunkBytes && last.reserve(Frame.HEADER_BYTES) == last.capacity) {
-            sealAndAddChunk(last, last.capacity, 0);
+        if (last.capacityBytes > chunkBytes && last.reserveAndGetOffset(Frame.HEADER_BYTES) == last.capacityBytes) {
+            sealAndAddChunk(last, last.capacityBytes, 0);
         }
     }
 
-    private void dropLaggingReaders(long end) {
-        long configured = config.replicaLagBytesMax();
-        long lagMax = Math.min(configured > 0 ? configured : Long.MAX_VALUE, backlogLimits.lagBytesMax());
+    private void dropLaggingReaders(long endPosition) {
+        long configuredLagBytesMax = config.replicaLagBytesMax();
+        long lagMax = Math.min(
+                configuredLagBytesMax > 0 ? configuredLagBytesMax : Long.MAX_VALUE, backlogLimits.lagBytesMax());
         if (lagMax < Long.MAX_VALUE) {
             for (var reader : readers) {
-                reader.markLostIfLagging(lagMax, end);
+                reader.markLostIfLagging(lagMax, endPosition);
             }
         }
     }
@@ -609,27 +614,27 @@ public final class Journal implements AutoCloseable {
     /// @param neededBytes memory that is about to be filled
     @GuardedBy("lock")
     private List<Chunk> dropConsumedChunks(long neededBytes) {
-        long keptFrom = currentChunk.startPosition
+        long oldestKeptPosition = currentChunk.startPosition
                 - backlogLimits.backlogBytesMax(currentChunk.startPosition - oldestChunk.startPosition - neededBytes);
-        List<Chunk> dropped = List.of();
+        List<Chunk> chunksToRecycle = List.of();
         while (true) {
             var oldest = oldestChunk;
             var next = oldest.next;
             if (next == null
-                    || (oldest.startPosition >= keptFrom
-                            && currentChunk.startPosition - oldest.endPosition() < config.backlogBytes())
+                    || (oldest.startPosition >= oldestKeptPosition
+                            && currentChunk.startPosition - oldest.endPosition() < config.replicationBacklogBytes())
                     || hasActiveReader(oldest)) {
-                return dropped;
+                return chunksToRecycle;
             }
             advancePublishedEnd();
             if (publishedEndChunk == oldest) {
-                return dropped; // an append to it is still in progress
+                return chunksToRecycle; // an append to it is still in progress
             }
-            if (dropped.isEmpty()) {
-                dropped = new ArrayList<>();
+            if (chunksToRecycle.isEmpty()) {
+                chunksToRecycle = new ArrayList<>();
             }
             oldestChunk = next;
-            dropChunk(oldest, dropped);
+            dropChunk(oldest, chunksToRecycle);
         }
     }
 
@@ -642,20 +647,20 @@ public final class Journal implements AutoCloseable {
         return false;
     }
 
-    private static void dropChunk(Chunk chunk, List<Chunk> dropped) {
-        chunk.isDropped = true;
+    private static void dropChunk(Chunk chunk, List<Chunk> chunksToRecycle) {
+        chunk.isRemovedFromBacklog = true;
         if (chunk.readerCount == 0) {
-            dropped.add(chunk);
+            chunksToRecycle.add(chunk);
         }
     }
 
-    private void recycleChunks(List<Chunk> dropped) {
-        for (var chunk : dropped) {
-            if (chunk.capacity != chunkBytes || spareChunkCount() >= SPARE_CHUNKS_MAX) {
-                memory.free(chunk.address, chunk.capacity);
+    private void recycleChunks(List<Chunk> chunksToRecycle) {
+        for (var chunk : chunksToRecycle) {
+            if (chunk.capacityBytes != chunkBytes || spareChunkCount() >= SPARE_CHUNKS_MAX) {
+                chunkMemory.free(chunk.address, chunk.capacityBytes);
                 continue;
             }
-            Memory.fill(chunk.address, chunk.sealedBytes, (byte) 0);
+            Memory.fill(chunk.address, chunk.usedBytesWhenSealed, (byte) 0);
             lock.lock();
             try {
                 spareChunks.add(chunk);
@@ -668,7 +673,7 @@ public final class Journal implements AutoCloseable {
     @GuardedBy("lock")
     private void freeSpareChunks() {
         for (var chunk : spareChunks) {
-            memory.free(chunk.address, chunk.capacity);
+            chunkMemory.free(chunk.address, chunk.capacityBytes);
         }
         spareChunks.clear();
     }
@@ -683,7 +688,7 @@ public final class Journal implements AutoCloseable {
     }
 
     private Chunk newChunk(long bytes) {
-        return new Chunk(memory.allocate(bytes), bytes);
+        return new Chunk(chunkMemory.allocate(bytes), bytes);
     }
 
     /// Frees the memory. No thread may append any more, and all readers must already be closed.
@@ -694,7 +699,7 @@ public final class Journal implements AutoCloseable {
             assert readers.length == 0 : "readers are still open";
             isClosed = true;
             for (@Nullable Chunk chunk = oldestChunk; chunk != null; chunk = chunk.next) {
-                memory.free(chunk.address, chunk.capacity);
+                chunkMemory.free(chunk.address, chunk.capacityBytes);
             }
             freeSpareChunks();
         } finally {

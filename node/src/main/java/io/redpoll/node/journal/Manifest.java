@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A file of type `h` (history) is not part of the log any more and will be removed.
 ///
-/// @param base the data before the first increment; null if there was none
-/// @param increments ascending
+/// @param baseFile the data before the first increment; null if there was none
+/// @param incrementalFiles ascending
 /// @param obsoleteFiles files that will be removed
-public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry> obsoleteFiles) {
+public record Manifest(@Nullable Entry baseFile, List<Entry> incrementalFiles, List<Entry> obsoleteFiles) {
     static final Manifest EMPTY = new Manifest(null, List.of(), List.of());
     static final String TEMPORARY_PREFIX = "temp-";
 
@@ -42,66 +42,67 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     public record Entry(String name, long sequence) {}
 
     boolean isEmpty() {
-        return base == null && increments.isEmpty();
+        return baseFile == null && incrementalFiles.isEmpty();
     }
 
-    Entry nextIncrement(String prefix) {
-        long sequence = increments.isEmpty() ? 1 : increments.getLast().sequence() + 1;
-        return incrementWithSequence(prefix, sequence);
+    Entry nextIncrementalFile(String fileNamePrefix) {
+        long sequence =
+                incrementalFiles.isEmpty() ? 1 : incrementalFiles.getLast().sequence() + 1;
+        return incrementWithSequence(fileNamePrefix, sequence);
     }
 
-    static Entry incrementWithSequence(String prefix, long sequence) {
-        return new Entry(prefix + "." + sequence + ".incr.aof", sequence);
+    static Entry incrementWithSequence(String fileNamePrefix, long sequence) {
+        return new Entry(fileNamePrefix + "." + sequence + ".incr.aof", sequence);
     }
 
-    Entry nextBase(String prefix, boolean isRdb) {
-        long sequence = base == null ? 1 : base.sequence() + 1;
-        return new Entry(prefix + "." + sequence + (isRdb ? ".base.rdb" : ".base.aof"), sequence);
+    Entry nextBaseFile(String fileNamePrefix, boolean isRdb) {
+        long sequence = baseFile == null ? 1 : baseFile.sequence() + 1;
+        return new Entry(fileNamePrefix + "." + sequence + (isRdb ? ".base.rdb" : ".base.aof"), sequence);
     }
 
     Manifest withIncrement(Entry entry) {
-        var longer = new ArrayList<>(increments);
-        longer.add(entry);
-        return new Manifest(base, List.copyOf(longer), obsoleteFiles);
+        var extendedFiles = new ArrayList<>(incrementalFiles);
+        extendedFiles.add(entry);
+        return new Manifest(baseFile, List.copyOf(extendedFiles), obsoleteFiles);
     }
 
-    /// This manifest with a new base and the `kept` increments. All other files become history.
-    Manifest withNewBase(Entry newBase, List<Entry> kept) {
-        var old = new ArrayList<>(obsoleteFiles);
-        if (base != null) {
-            old.add(base);
+    /// This manifest with a new base and the `keptIncrementalFiles` increments. All other files become history.
+    Manifest withNewBase(Entry newBase, List<Entry> keptIncrementalFiles) {
+        var newObsoleteFiles = new ArrayList<>(obsoleteFiles);
+        if (baseFile != null) {
+            newObsoleteFiles.add(baseFile);
         }
-        for (var increment : increments) {
-            if (!kept.contains(increment)) {
-                old.add(increment);
+        for (var increment : incrementalFiles) {
+            if (!keptIncrementalFiles.contains(increment)) {
+                newObsoleteFiles.add(increment);
             }
         }
-        return new Manifest(newBase, List.copyOf(kept), List.copyOf(old));
+        return new Manifest(newBase, List.copyOf(keptIncrementalFiles), List.copyOf(newObsoleteFiles));
     }
 
     /// The log without the increments after `last`, which become history.
-    Manifest upToIncrement(Entry last) {
-        int count = increments.indexOf(last) + 1;
-        var old = new ArrayList<>(obsoleteFiles);
-        old.addAll(increments.subList(count, increments.size()));
-        return new Manifest(base, List.copyOf(increments.subList(0, count)), List.copyOf(old));
+    Manifest upToIncrementalFile(Entry last) {
+        int count = incrementalFiles.indexOf(last) + 1;
+        var newObsoleteFiles = new ArrayList<>(obsoleteFiles);
+        newObsoleteFiles.addAll(incrementalFiles.subList(count, incrementalFiles.size()));
+        return new Manifest(baseFile, List.copyOf(incrementalFiles.subList(0, count)), List.copyOf(newObsoleteFiles));
     }
 
-    static String fileNameFor(String prefix) {
-        return prefix + ".manifest";
+    static String fileNameFor(String fileNamePrefix) {
+        return fileNamePrefix + ".manifest";
     }
 
     /// The manifest in `directory`; [#EMPTY] if there is none.
-    static Manifest read(Disk disk, Path directory, String prefix) throws IOException {
-        return readFile(disk, directory.resolve(fileNameFor(prefix)), prefix, true);
+    static Manifest read(Disk disk, Path directory, String fileNamePrefix) throws IOException {
+        return readFile(disk, directory.resolve(fileNameFor(fileNamePrefix)), fileNamePrefix, true);
     }
 
     /// Like [#read], but the checksum may be wrong.
-    static Manifest readIgnoringChecksum(Disk disk, Path directory, String prefix) throws IOException {
-        return readFile(disk, directory.resolve(fileNameFor(prefix)), prefix, false);
+    static Manifest readIgnoringChecksum(Disk disk, Path directory, String fileNamePrefix) throws IOException {
+        return readFile(disk, directory.resolve(fileNameFor(fileNamePrefix)), fileNamePrefix, false);
     }
 
-    static Manifest readFile(Disk disk, Path path, String prefix, boolean comparesChecksum) throws IOException {
+    static Manifest readFile(Disk disk, Path path, String fileNamePrefix, boolean comparesChecksum) throws IOException {
         if (!disk.exists(path)) {
             return EMPTY;
         }
@@ -115,26 +116,27 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
             return parse(path, new String(bytes, StandardCharsets.UTF_8));
         } catch (JournalException damaged) {
             throw new JournalException(
-                    damaged.getMessage() + " " + AofEdits.repairAdvice(path.resolveSibling(""), prefix));
+                    damaged.getMessage() + " " + AofEdits.repairAdvice(path.resolveSibling(""), fileNamePrefix));
         }
     }
 
-    /// @param bytes one character for each byte of the file
-    private static void verifyHeader(Path path, String bytes, boolean comparesChecksum) throws JournalException {
-        var head = HEADER_PATTERN.matcher(bytes);
-        if (!head.lookingAt()) {
+    /// @param latin1Text one character for each byte of the file
+    private static void verifyHeader(Path path, String latin1Text, boolean comparesChecksum) throws JournalException {
+        var headerMatcher = HEADER_PATTERN.matcher(latin1Text);
+        if (!headerMatcher.lookingAt()) {
             // If its line feed is damaged, the first line is a comment that hides the first file.
-            if (Annotation.looksLikeAnnotation(bytes.lines().findFirst().orElse(""))) {
+            if (Annotation.looksLikeAnnotation(latin1Text.lines().findFirst().orElse(""))) {
                 throw damagedLineError(path, 1, "is not \"" + HEADER_PREFIX + "crc=CHECKSUM\"");
             }
-        } else if (comparesChecksum && !head.group(1).equals(checksumOf(bytes.substring(head.end())))) {
+        } else if (comparesChecksum
+                && !headerMatcher.group(1).equals(checksumOf(latin1Text.substring(headerMatcher.end())))) {
             throw damagedLineError(path, 1, "has a checksum that does not match the other lines");
         }
     }
 
     private static String checksumOf(String lines) {
         return AnnotationChecksum.toHex(new AnnotationChecksum()
-                .startAfter(0)
+                .resetChainedTo(0)
                 .add(HEADER_PREFIX)
                 .add(lines)
                 .value());
@@ -143,54 +145,55 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     static Manifest parse(Path path, String text) throws JournalException {
         Entry base = null;
         var increments = new ArrayList<Entry>();
-        var history = new ArrayList<Entry>();
-        int number = 0;
+        var obsoleteFiles = new ArrayList<Entry>();
+        int lineNumber = 0;
         for (var line : text.lines().toList()) {
-            number++;
+            lineNumber++;
             if (line.isBlank() || line.startsWith("#")) {
                 continue;
             }
             var match = ENTRY_PATTERN.matcher(line);
             if (!match.matches()) {
-                throw damagedLineError(path, number, "is not \"file NAME seq NUMBER type b|i|h\"");
+                throw damagedLineError(path, lineNumber, "is not \"file NAME seq NUMBER type b|i|h\"");
             }
             var name = match.group(1) != null ? match.group(1) : match.group(2);
             if (name.indexOf('/') >= 0) {
-                throw damagedLineError(path, number, "names a file outside the directory");
+                throw damagedLineError(path, lineNumber, "names a file outside the directory");
             }
             var entry = new Entry(name, Long.parseLong(match.group(3)));
             switch (match.group(4)) {
                 case "b" -> {
                     if (base != null) {
-                        throw damagedLineError(path, number, "names a second base");
+                        throw damagedLineError(path, lineNumber, "names a second base");
                     }
                     base = entry;
                 }
                 case "i" -> {
                     if (!increments.isEmpty() && increments.getLast().sequence() >= entry.sequence()) {
-                        throw damagedLineError(path, number, "has a sequence number that does not ascend");
+                        throw damagedLineError(path, lineNumber, "has a sequence number that does not ascend");
                     }
                     increments.add(entry);
                 }
-                default -> history.add(entry);
+                default -> obsoleteFiles.add(entry);
             }
         }
-        return new Manifest(base, List.copyOf(increments), List.copyOf(history));
+        return new Manifest(base, List.copyOf(increments), List.copyOf(obsoleteFiles));
     }
 
-    private static JournalException damagedLineError(Path path, int line, String what) {
-        return new JournalException("%s: line %d %s.".formatted(path, line, what));
+    private static JournalException damagedLineError(Path path, int line, String problem) {
+        return new JournalException("%s: line %d %s.".formatted(path, line, problem));
     }
 
     String toFileText() {
         var text = new StringBuilder();
-        if (base != null) {
-            appendEntryLine(text, base, 'b');
+        if (baseFile != null) {
+            appendEntryLine(text, baseFile, 'b');
         }
         obsoleteFiles.forEach(entry -> appendEntryLine(text, entry, 'h'));
-        increments.forEach(entry -> appendEntryLine(text, entry, 'i'));
-        var sum = checksumOf(new String(text.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
-        return text.insert(0, HEADER_PREFIX + "crc=" + sum + "\n").toString();
+        incrementalFiles.forEach(entry -> appendEntryLine(text, entry, 'i'));
+        var checksum =
+                checksumOf(new String(text.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+        return text.insert(0, HEADER_PREFIX + "crc=" + checksum + "\n").toString();
     }
 
     private static void appendEntryLine(StringBuilder text, Entry entry, char type) {
@@ -200,12 +203,12 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     }
 
     /// Replaces the manifest in `directory`: atomic, and durable when this returns.
-    void save(Disk disk, Path directory, String prefix) throws IOException {
-        disk.replaceAtomically(directory.resolve(fileNameFor(prefix)), toFileText());
+    void save(Disk disk, Path directory, String fileNamePrefix) throws IOException {
+        disk.replaceAtomically(directory.resolve(fileNameFor(fileNamePrefix)), toFileText());
     }
 
     /// Deletes the history files, and then removes their lines from the manifest.
-    Manifest deleteObsoleteFiles(Disk disk, Path directory, String prefix) throws IOException {
+    Manifest deleteObsoleteFiles(Disk disk, Path directory, String fileNamePrefix) throws IOException {
         if (obsoleteFiles.isEmpty()) {
             return this;
         }
@@ -213,17 +216,17 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
             disk.delete(directory.resolve(entry.name()));
             AofEdits.deleteAcceptedMarker(disk, directory.resolve(entry.name()));
         }
-        var rest = new Manifest(base, increments, List.of());
+        var cleanedManifest = new Manifest(baseFile, incrementalFiles, List.of());
         try {
-            rest.save(disk, directory, prefix);
+            cleanedManifest.save(disk, directory, fileNamePrefix);
         } catch (DiskFullException full) {
             // The file lists deleted files until the next save, as after a crash at this point.
         }
-        return rest;
+        return cleanedManifest;
     }
 
     /// Whether a file is an increment, with its final or its temporary name.
-    static boolean isIncrement(Path file) {
+    static boolean isIncrementalFile(Path file) {
         return String.valueOf(file.getFileName()).endsWith(".incr.aof");
     }
 }

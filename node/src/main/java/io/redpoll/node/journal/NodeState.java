@@ -44,9 +44,9 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
         if (disk.exists(path)) {
             return read(path, disk);
         }
-        var id = new byte[20];
-        random.nextBytes(id);
-        var state = new NodeState(HexFormat.of().formatHex(id), "", 0, "");
+        var idBytes = new byte[20];
+        random.nextBytes(idBytes);
+        var state = new NodeState(HexFormat.of().formatHex(idBytes), "", 0, "");
         disk.createDirectories(directory);
         state.save(directory, disk);
         return state;
@@ -98,10 +98,10 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
                         .formatted(path));
     }
 
-    private static String valueAfterPrefix(String name, String line) {
-        if (!line.startsWith(name)) {
+    private static String valueAfterPrefix(String prefix, String line) {
+        if (!line.startsWith(prefix)) {
             throw new IllegalArgumentException(line);
         }
-        return line.substring(name.length());
+        return line.substring(prefix.length());
     }
 }

@@ -28,14 +28,14 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
 
     /// Marks the log as it is now, if there is one. No writer may be using it.
     void write(String shardId) throws IOException {
-        var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
-        if (!manifest.increments().isEmpty() && !appliesTo(manifest)) {
+        var manifest = Manifest.read(disk, config.aofDirectoryPath(), config.aofFileName());
+        if (!manifest.incrementalFiles().isEmpty() && !isPresentFor(manifest)) {
             disk.replaceAtomically(markPath(), describeAofEnd(manifest) + shardId);
         }
     }
 
-    boolean appliesTo(Manifest manifest) throws IOException {
-        return !manifest.increments().isEmpty()
+    boolean isPresentFor(Manifest manifest) throws IOException {
+        return !manifest.incrementalFiles().isEmpty()
                 && disk.exists(markPath())
                 && disk.readText(markPath()).startsWith(describeAofEnd(manifest));
     }
@@ -47,11 +47,11 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
     }
 
     private String describeAofEnd(Manifest manifest) throws IOException {
-        var name = manifest.increments().getLast().name();
-        return name + " bytes=" + disk.size(config.appendDirectoryPath().resolve(name)) + "\n";
+        var name = manifest.incrementalFiles().getLast().name();
+        return name + " bytes=" + disk.size(config.aofDirectoryPath().resolve(name)) + "\n";
     }
 
     private Path markPath() {
-        return config.appendDirectoryPath().resolve(config.appendFileName() + ".outdated");
+        return config.aofDirectoryPath().resolve(config.aofFileName() + ".outdated");
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Reader implements AutoCloseable {
     private final Journal journal;
     private final boolean isDroppedIfLagging;
-    private final AtomicBoolean isAsleep = new AtomicBoolean();
+    private final AtomicBoolean isAwaitingAppend = new AtomicBoolean();
 
     /// The chunk that this reader keeps in memory; changed under the journal's lock.
     private Chunk chunk;
@@ -43,7 +43,7 @@ public final class Reader implements AutoCloseable {
     ///
     /// @param bytesMax the most bytes to return at once; a larger frame is returned alone
     /// @return false if there is nothing new, or the reader [is lost][#hasLostPosition()]
-    public boolean poll(int bytesMax) {
+    public boolean pollFrames(int bytesMax) {
         offsetInChunk += polledBytes;
         polledBytes = 0;
         if (hasLostPosition) {
@@ -55,7 +55,7 @@ public final class Reader implements AutoCloseable {
             if (polledBytes > 0) {
                 return true;
             }
-            if (offsetInChunk < chunk.sealedBytes) {
+            if (offsetInChunk < chunk.usedBytesWhenSealed) {
                 return false;
             }
             var next = journal.advanceReader(this, chunk);
@@ -67,19 +67,19 @@ public final class Reader implements AutoCloseable {
     }
 
     private int measurePublishedFrames(int bytesMax) {
-        long found = 0;
-        while (offsetInChunk + found < chunk.capacity) {
-            int payload = Frame.payloadLength(chunk.address + offsetInChunk + found);
-            if (payload == 0) {
+        long foundBytes = 0;
+        while (offsetInChunk + foundBytes < chunk.capacityBytes) {
+            int payloadBytes = Frame.payloadLength(chunk.address + offsetInChunk + foundBytes);
+            if (payloadBytes == 0) {
                 break;
             }
-            int size = Frame.sizeForPayload(payload);
-            if (found > 0 && found + size > bytesMax) {
+            int frameBytes = Frame.frameBytesForPayload(payloadBytes);
+            if (foundBytes > 0 && foundBytes + frameBytes > bytesMax) {
                 break;
             }
-            found += size;
+            foundBytes += frameBytes;
         }
-        return (int) found;
+        return (int) foundBytes;
     }
 
     /// Address of the frames of the last successful poll, valid until the next poll or close.
@@ -110,18 +110,18 @@ public final class Reader implements AutoCloseable {
 
     /// Sleeps until something is appended after the last poll, the reader is lost, or the time has passed. May return
     /// early.
-    public void awaitAppend(long nanos) {
-        awaitAppend(nanos, () -> false);
+    public void awaitAppend(long timeoutNs) {
+        awaitAppend(timeoutNs, () -> false);
     }
 
     /// Like [#awaitAppend(long)], but returns at once if there is other work. A thread that creates such work
-    /// calls [#wake()] afterwards.
-    public void awaitAppend(long nanos, BooleanSupplier hasWork) {
+    /// calls [#wakeIfAwaitingAppend()] afterwards.
+    public void awaitAppend(long timeoutNs, BooleanSupplier hasWork) {
         sleepingThread = Thread.currentThread();
         if (runOnNextAppend(unparkTask) && !hasWork.getAsBoolean()) {
-            LockSupport.parkNanos(this, nanos);
+            LockSupport.parkNanos(this, timeoutNs);
         }
-        clearAsleepFlag();
+        tryClearAwaitingFlag();
     }
 
     /// Like [#awaitAppend(long)] for a thread that must not block: the next append runs a task, once.
@@ -129,15 +129,15 @@ public final class Reader implements AutoCloseable {
     /// @param task run by the thread that appends; must not block
     /// @return false if there may be something to poll already; the task may then run, too
     public boolean runOnNextAppend(Runnable task) {
-        clearAsleepFlag();
+        tryClearAwaitingFlag();
         onWake = task;
         journal.addToSleepingReaderCount(1);
-        isAsleep.set(true);
+        isAwaitingAppend.set(true);
         // Pairs with append, which advances the tail before it checks for sleeping readers.
         if (!hasLostPosition && journal.end() == endPosition()) {
             return true;
         }
-        clearAsleepFlag();
+        tryClearAwaitingFlag();
         return false;
     }
 
@@ -146,8 +146,8 @@ public final class Reader implements AutoCloseable {
     }
 
     /// Returns whether the reader was asleep.
-    private boolean clearAsleepFlag() {
-        if (!isAsleep.get() || !isAsleep.compareAndSet(true, false)) {
+    private boolean tryClearAwaitingFlag() {
+        if (!isAwaitingAppend.get() || !isAwaitingAppend.compareAndSet(true, false)) {
             return false;
         }
         journal.addToSleepingReaderCount(-1);
@@ -155,8 +155,8 @@ public final class Reader implements AutoCloseable {
     }
 
     /// Ends a sleep early. Any thread may call it.
-    public void wake() {
-        if (clearAsleepFlag()) {
+    public void wakeIfAwaitingAppend() {
+        if (tryClearAwaitingFlag()) {
             onWake.run();
         }
     }
@@ -181,7 +181,7 @@ public final class Reader implements AutoCloseable {
                 && journalEnd - position > lagBytesMax
                 && journalEnd - position - largestUnreadChunkBytes() > lagBytesMax) {
             hasLostPosition = true;
-            wake();
+            wakeIfAwaitingAppend();
         }
     }
 
@@ -193,18 +193,18 @@ public final class Reader implements AutoCloseable {
     }
 
     private long largestUnreadChunkBytes() {
-        long largest = 0;
-        for (@Nullable Chunk ahead = chunk; ahead != null; ahead = ahead.next) {
-            largest = Math.max(largest, ahead.capacity);
+        long largestBytes = 0;
+        for (@Nullable Chunk unreadChunk = chunk; unreadChunk != null; unreadChunk = unreadChunk.next) {
+            largestBytes = Math.max(largestBytes, unreadChunk.capacityBytes);
         }
-        return largest;
+        return largestBytes;
     }
 
     @Override
     public void close() {
         if (!isClosed) {
             isClosed = true;
-            clearAsleepFlag();
+            tryClearAwaitingFlag();
             journal.closeReader(this, chunk);
         }
     }

@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 /// Used by one thread at a time.
 public final class RecordText {
     static final byte[] SELECT_PREFIX = toLatin1("*2\r\n$6\r\nSELECT\r\n$");
-    static final byte[] MULTI = toLatin1("*1\r\n$5\r\nMULTI\r\n");
-    static final byte[] EXEC = toLatin1("*1\r\n$4\r\nEXEC\r\n");
+    static final byte[] MULTI_COMMAND = toLatin1("*1\r\n$5\r\nMULTI\r\n");
+    static final byte[] EXEC_COMMAND = toLatin1("*1\r\n$4\r\nEXEC\r\n");
     private static final int NO_DB = -1;
 
     /// Receives the text, piece by piece.
@@ -30,44 +30,44 @@ public final class RecordText {
 
     /// Writes one frame; writes nothing if it is not a command.
     ///
-    /// @param frame the address of the frame
-    public void writeAsCommands(long frame, Sink to) {
-        int flags = Frame.flags(frame);
-        if ((flags & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) != 0) {
+    /// @param frameAddress the address of the frame
+    public void writeAsCommands(long frameAddress, Sink output) {
+        int flags = Frame.flags(frameAddress);
+        if ((flags & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) != 0) {
             return;
         }
-        writeSelectIfNeeded(Frame.db(frame), to);
+        writeSelectIfNeeded(Frame.db(frameAddress), output);
         if ((flags & Frame.FLAG_TRANSACTION) == 0) {
-            to.put(Frame.payloadAddress(frame), Frame.payloadLength(frame));
+            output.put(Frame.payloadAddress(frameAddress), Frame.payloadLength(frameAddress));
             return;
         }
-        to.put(MULTI);
-        to.put(Frame.payloadAddress(frame), Frame.payloadLength(frame));
-        to.put(EXEC);
-        selectedDb = dbAfterTransaction(frame);
+        output.put(MULTI_COMMAND);
+        output.put(Frame.payloadAddress(frameAddress), Frame.payloadLength(frameAddress));
+        output.put(EXEC_COMMAND);
+        selectedDb = dbAfterTransaction(frameAddress);
     }
 
-    private void writeSelectIfNeeded(int wanted, Sink to) {
-        if (selectedDb != wanted) {
-            selectedDb = wanted;
-            to.put(toLatin1("*2\r\n$6\r\nSELECT\r\n$%d\r\n%d\r\n".formatted(Numbers.decimalLength(wanted), wanted)));
+    private void writeSelectIfNeeded(int db, Sink output) {
+        if (selectedDb != db) {
+            selectedDb = db;
+            output.put(toLatin1("*2\r\n$6\r\nSELECT\r\n$%d\r\n%d\r\n".formatted(Numbers.decimalLength(db), db)));
         }
     }
 
     /// The database that is selected at the end of a transaction.
-    private static int dbAfterTransaction(long frame) {
-        int selected = Frame.db(frame);
-        int length = Frame.payloadLength(frame);
-        var commands = new RespCursor(Frame.payloadAddress(frame), length, _ -> 2);
-        for (long at = commands.readCommand(0); ; at = commands.readCommand(at)) {
-            if (at < 0) {
+    private static int dbAfterTransaction(long frameAddress) {
+        int lastSelectedDb = Frame.db(frameAddress);
+        int length = Frame.payloadLength(frameAddress);
+        var commands = new RespCursor(Frame.payloadAddress(frameAddress), length, _ -> 2);
+        for (long offset = commands.readCommand(0); ; offset = commands.readCommand(offset)) {
+            if (offset < 0) {
                 return NO_DB;
             }
             if (commands.isCommand("SELECT", 2)) {
-                selected = (int) commands.arguments()[1].toLong();
+                lastSelectedDb = (int) commands.arguments()[1].toLong();
             }
-            if (at == length) {
-                return selected;
+            if (offset == length) {
+                return lastSelectedDb;
             }
         }
     }

@@ -29,7 +29,7 @@ public final class ReservingDisk extends ForwardingDisk {
 
     @Override
     public DiskFile openForAppend(Path path) throws IOException {
-        if (!Manifest.isIncrement(path)) {
+        if (!Manifest.isIncrementalFile(path)) {
             return super.openForAppend(path);
         }
         return new Increment(retryUsingReserve(() -> super.openForAppend(path)), reserve);

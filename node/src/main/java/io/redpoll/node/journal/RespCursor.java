@@ -10,116 +10,116 @@ import java.util.function.IntUnaryOperator;
 /// Not thread-safe.
 final class RespCursor {
     /// The bytes end within the command.
-    static final long INCOMPLETE = -1;
+    static final long RESULT_INCOMPLETE = -1;
 
     /// The bytes are not a command; [#errorOffset()] says where.
-    static final long MALFORMED = -2;
+    static final long RESULT_MALFORMED = -2;
 
     /// Slices for more arguments than this are not kept for a shorter command.
     private static final int REUSED_SLICES_MAX = 16_384;
 
-    private final long address;
+    private final long fileAddress;
     private final long fileBytes;
     private final IntUnaryOperator argumentCountToKeep;
     private Slice[] arguments = new Slice[8];
     private int argumentCount;
     private long errorOffset;
-    private long lastHeaderValue;
+    private long lastLengthPrefix;
 
-    RespCursor(long address, long fileBytes) {
-        this(address, fileBytes, count -> count);
+    RespCursor(long fileAddress, long fileBytes) {
+        this(fileAddress, fileBytes, count -> count);
     }
 
     /// @param argumentCountToKeep see [CommandSink#argumentCountToKeep(int)]
-    RespCursor(long address, long fileBytes, IntUnaryOperator argumentCountToKeep) {
+    RespCursor(long fileAddress, long fileBytes, IntUnaryOperator argumentCountToKeep) {
         this.argumentCountToKeep = argumentCountToKeep;
-        this.address = address;
+        this.fileAddress = fileAddress;
         this.fileBytes = fileBytes;
         Arrays.setAll(arguments, i -> new Slice());
     }
 
     /// Reads the command that begins at a byte of the file.
     ///
-    /// @return the byte after it, [#INCOMPLETE] or [#MALFORMED]
-    long readCommand(long from) {
-        long at = readHeader(from, '*');
-        if (at < 0) {
-            return at;
+    /// @return the byte after it, [#RESULT_INCOMPLETE] or [#RESULT_MALFORMED]
+    long readCommand(long startOffset) {
+        long offset = readLengthPrefix(startOffset, '*');
+        if (offset < 0) {
+            return offset;
         }
-        if (lastHeaderValue < 1
-                || lastHeaderValue > Integer.MAX_VALUE) { // SREM for SPOP has as many arguments as members
-            return markMalformed(from);
+        if (lastLengthPrefix < 1
+                || lastLengthPrefix > Integer.MAX_VALUE) { // SREM for SPOP has as many arguments as members
+            return markMalformed(startOffset);
         }
-        argumentCount = (int) lastHeaderValue;
-        int keptMax = argumentCountToKeep.applyAsInt(argumentCount);
+        argumentCount = (int) lastLengthPrefix;
+        int keptArgumentsMax = argumentCountToKeep.applyAsInt(argumentCount);
         if (arguments.length > Math.max(argumentCount, REUSED_SLICES_MAX)) {
             arguments = Arrays.copyOf(arguments, Math.max(argumentCount, REUSED_SLICES_MAX));
         }
         for (int i = 0; i < argumentCount; i++) {
-            long header = at;
-            at = readHeader(at, '$');
-            if (at < 0) {
-                return at;
+            long headerOffset = offset;
+            offset = readLengthPrefix(offset, '$');
+            if (offset < 0) {
+                return offset;
             }
-            if (lastHeaderValue > Integer.MAX_VALUE) {
-                return markMalformed(header);
+            if (lastLengthPrefix > Integer.MAX_VALUE) {
+                return markMalformed(headerOffset);
             }
-            if (lastHeaderValue + 2 > fileBytes - at) {
-                return INCOMPLETE;
+            if (lastLengthPrefix + 2 > fileBytes - offset) {
+                return RESULT_INCOMPLETE;
             }
-            if (i < keptMax) {
+            if (i < keptArgumentsMax) {
                 ensureArgumentCapacity(i + 1); // grown step by step, because the number may be damaged
-                arguments[i].point(address + at, (int) lastHeaderValue);
+                arguments[i].point(fileAddress + offset, (int) lastLengthPrefix);
             }
-            at += lastHeaderValue;
-            if (byteAt(at) != '\r' || byteAt(at + 1) != '\n') {
-                return markMalformed(at);
+            offset += lastLengthPrefix;
+            if (byteAt(offset) != '\r' || byteAt(offset + 1) != '\n') {
+                return markMalformed(offset);
             }
-            at += 2;
+            offset += 2;
         }
-        return at;
+        return offset;
     }
 
     /// Reads a type byte, a whole number that is not negative, and the line's end.
-    private long readHeader(long from, char type) {
-        if (from >= fileBytes) {
-            return INCOMPLETE;
+    private long readLengthPrefix(long startOffset, char type) {
+        if (startOffset >= fileBytes) {
+            return RESULT_INCOMPLETE;
         }
-        if (byteAt(from) != type) {
-            return markMalformed(from);
+        if (byteAt(startOffset) != type) {
+            return markMalformed(startOffset);
         }
-        long at = from + 1;
+        long offset = startOffset + 1;
         long value = 0;
-        while (at < fileBytes && byteAt(at) >= '0' && byteAt(at) <= '9') {
-            value = value * 10 + (byteAt(at) - '0');
-            if (at - from > 10) {
-                return markMalformed(from);
+        while (offset < fileBytes && byteAt(offset) >= '0' && byteAt(offset) <= '9') {
+            value = value * 10 + (byteAt(offset) - '0');
+            if (offset - startOffset > 10) {
+                return markMalformed(startOffset);
             }
-            at++;
+            offset++;
         }
-        if (at == fileBytes) {
-            return INCOMPLETE;
+        if (offset == fileBytes) {
+            return RESULT_INCOMPLETE;
         }
-        if (at == from + 1 || byteAt(at) != '\r') {
-            return markMalformed(at);
+        if (offset == startOffset + 1 || byteAt(offset) != '\r') {
+            return markMalformed(offset);
         }
-        if (at + 1 == fileBytes) {
-            return INCOMPLETE;
+        if (offset + 1 == fileBytes) {
+            return RESULT_INCOMPLETE;
         }
-        if (byteAt(at + 1) != '\n') {
-            return markMalformed(at + 1);
+        if (byteAt(offset + 1) != '\n') {
+            return markMalformed(offset + 1);
         }
-        lastHeaderValue = value;
-        return at + 2;
+        lastLengthPrefix = value;
+        return offset + 2;
     }
 
-    private long markMalformed(long at) {
-        errorOffset = at;
-        return MALFORMED;
+    private long markMalformed(long offset) {
+        errorOffset = offset;
+        return RESULT_MALFORMED;
     }
 
-    private byte byteAt(long at) {
-        return Memory.getByte(address + at);
+    private byte byteAt(long offset) {
+        return Memory.getByte(fileAddress + offset);
     }
 
     private void ensureArgumentCapacity(int needed) {
@@ -146,7 +146,7 @@ final class RespCursor {
     }
 
     /// Whether the last command is this one, with this number of arguments including the name.
-    boolean isCommand(String name, int arguments) {
-        return argumentCount == arguments && this.arguments[0].is(name);
+    boolean isCommand(String name, int expectedArgumentCount) {
+        return argumentCount == expectedArgumentCount && this.arguments[0].is(name);
     }
 }

@@ -8,18 +8,18 @@ import java.nio.channels.WritableByteChannel;
 /// Created by [AofWriter#begin(boolean)] at that position, the cut. The caller writes all commands (including SELECT),
 /// or the whole RDB file, to [#baseFileChannel()], from one thread at a time, then commits or aborts.
 public interface Rewrite {
-    /// The name of the AUX field with [#auxFieldValue()], which identifies an RDB file as a base of ours.
-    String AUX_FIELD_NAME = "redpoll-base";
+    /// The name of the AUX field with [#rdbAuxFieldValue()], which identifies an RDB file as a base of ours.
+    String RDB_AUX_FIELD_NAME = "redpoll-base";
 
     /// Position of the cut: the base contains the changes of all records before it, and of none after it.
     long journalPosition();
 
-    /// Whether an RDB file is expected. Its first AUX field must then be [#AUX_FIELD_NAME] with the value of
-    /// [#auxFieldValue()], both without compression, which identifies the file as ours.
-    boolean isRdb();
+    /// Whether an RDB file is expected. Its first AUX field must then be [#RDB_AUX_FIELD_NAME] with the value of
+    /// [#rdbAuxFieldValue()], both without compression, which identifies the file as ours.
+    boolean usesRdbFormat();
 
     /// The position of the cut and the epoch before it.
-    String auxFieldValue();
+    String rdbAuxFieldValue();
 
     /// Receives the content; buffered, so that small writes are cheap.
     WritableByteChannel baseFileChannel();

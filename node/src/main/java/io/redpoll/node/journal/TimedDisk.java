@@ -22,7 +22,7 @@ public final class TimedDisk extends ForwardingDisk {
     @Override
     public DiskFile openForAppend(Path path) throws IOException {
         var file = super.openForAppend(path);
-        return Manifest.isIncrement(path) ? new TimedFile(file) : file;
+        return Manifest.isIncrementalFile(path) ? new TimedFile(file) : file;
     }
 
     private final class TimedFile implements DiskFile {

@@ -11,8 +11,8 @@ import java.util.List;
 /// Not thread-safe; for one walk.
 final class TimestampPositions implements AofWalk.Visitor {
     private final long limitSeconds;
-    private final List<String> foundPositions = new ArrayList<>();
-    private long timestampSeconds = -1;
+    private final List<String> crossingDescriptions = new ArrayList<>();
+    private long latestTimestampSeconds = -1;
     private boolean isPastLimit;
 
     /// @param limitSeconds the time to look for, in seconds since 1970
@@ -21,8 +21,8 @@ final class TimestampPositions implements AofWalk.Visitor {
     }
 
     /// Each position, with the time of the record that begins there.
-    List<String> foundPositions() {
-        return foundPositions;
+    List<String> crossingDescriptions() {
+        return crossingDescriptions;
     }
 
     /// Whether the last record's timestamp is later than the limit.
@@ -31,16 +31,17 @@ final class TimestampPositions implements AofWalk.Visitor {
     }
 
     @Override
-    public void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {
-        if (timestampSeconds > limitSeconds && !isPastLimit) {
-            foundPositions.add(walk.position() + " (before " + Instant.ofEpochSecond(timestampSeconds) + ")");
+    public void onRecordStart(AofWalk walk, Manifest.Entry file, long fileOffset) {
+        if (latestTimestampSeconds > limitSeconds && !isPastLimit) {
+            crossingDescriptions.add(
+                    walk.journalPosition() + " (before " + Instant.ofEpochSecond(latestTimestampSeconds) + ")");
         }
-        isPastLimit = timestampSeconds > limitSeconds;
+        isPastLimit = latestTimestampSeconds > limitSeconds;
     }
 
     @Override
-    public void onTimestamp(long second) {
-        this.timestampSeconds = second;
+    public void onTimestamp(long unixSeconds) {
+        this.latestTimestampSeconds = unixSeconds;
     }
 
     @Override

@@ -11,14 +11,14 @@ import java.lang.invoke.MethodHandle;
 ///
 /// Nothing is ever unmapped, so that reading from an address after it was freed is harmless. Memory that is not needed
 /// is discarded instead, which returns the pages to the system but keeps the addresses. Because the range is
-/// contiguous, [#contains(long)] needs only two comparisons. A reservation uses no memory.
+/// contiguous, [#isSafeToRead(long)] needs only two comparisons. A reservation uses no memory.
 ///
-/// Safe for use by any thread; [#contains(long)] takes no lock.
+/// Safe for use by any thread; [#isSafeToRead(long)] takes no lock.
 final class AddressSpace {
     static final long REGION_BYTES = 2 << 20;
 
     private static final long ACCESSIBLE_GROWTH_BYTES = 64 << 20;
-    private static final long SAFE_READ_BYTES = 64;
+    private static final long OVERREAD_MARGIN_BYTES = 64;
     private static final long RESERVED_BYTES_MIN = 1L << 30;
 
     // Linux's values (asm-generic/mman-common.h), the same on x86-64 and AArch64.
@@ -43,8 +43,8 @@ final class AddressSpace {
                     ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_LONG));
-    private static final MethodHandle MPROTECT = bindLibcFunction("mprotect", addressRangeDescriptor());
-    private static final MethodHandle MADVISE = bindLibcFunction("madvise", addressRangeDescriptor());
+    private static final MethodHandle MPROTECT = bindLibcFunction("mprotect", rangeSyscallSignature());
+    private static final MethodHandle MADVISE = bindLibcFunction("madvise", rangeSyscallSignature());
 
     /// 4 KiB on most systems. Some kernels for AArch64 have 16 or 64 KiB.
     static final long PAGE_BYTES = pageBytes();
@@ -53,33 +53,33 @@ final class AddressSpace {
     private final long endAddress;
     private long nextRegionAddress;
     private long accessibleRegionsEnd;
-    private long lowestPieceAddress;
+    private long lowestLargeBlockAddress;
 
     /// @param bytes how much to reserve; less is taken if the system grants less
     AddressSpace(long bytes) {
-        long reserved = bytes;
-        long address = reserveAddresses(reserved);
-        while (address < 0 && reserved > RESERVED_BYTES_MIN) {
-            reserved >>>= 1;
-            address = reserveAddresses(reserved);
+        long reservedBytes = bytes;
+        long address = reserveAddresses(reservedBytes);
+        while (address < 0 && reservedBytes > RESERVED_BYTES_MIN) {
+            reservedBytes >>>= 1;
+            address = reserveAddresses(reservedBytes);
         }
         if (address < 0) {
-            throw new OutOfMemoryError("the system does not let this process reserve " + reserved + " bytes of "
+            throw new OutOfMemoryError("the system does not let this process reserve " + reservedBytes + " bytes of "
                     + "addresses: see ulimit -v");
         }
         startAddress = (address + REGION_BYTES - 1) & -REGION_BYTES;
-        endAddress = (address + reserved) & -REGION_BYTES;
+        endAddress = (address + reservedBytes) & -REGION_BYTES;
         nextRegionAddress = startAddress;
         accessibleRegionsEnd = startAddress;
-        lowestPieceAddress = endAddress;
+        lowestLargeBlockAddress = endAddress;
     }
 
     /// Whether the 64 bytes at the address can be read without a fault. May be false for memory that another thread has
     /// just allocated.
-    boolean contains(long address) {
+    boolean isSafeToRead(long address) {
         return address >= startAddress
-                && (address <= accessibleRegionsEnd - SAFE_READ_BYTES || address >= lowestPieceAddress)
-                && address <= endAddress - SAFE_READ_BYTES;
+                && (address <= accessibleRegionsEnd - OVERREAD_MARGIN_BYTES || address >= lowestLargeBlockAddress)
+                && address <= endAddress - OVERREAD_MARGIN_BYTES;
     }
 
     /// The number of the region that an address lies in, from 0.
@@ -94,60 +94,64 @@ final class AddressSpace {
     /// Allocates a zeroed region, aligned to its size.
     synchronized long allocateRegion() {
         if (nextRegionAddress == accessibleRegionsEnd) {
-            long growth = Math.min(ACCESSIBLE_GROWTH_BYTES, lowestPieceAddress - accessibleRegionsEnd) & -REGION_BYTES;
-            if (growth <= 0) {
+            long growthBytes =
+                    Math.min(ACCESSIBLE_GROWTH_BYTES, lowestLargeBlockAddress - accessibleRegionsEnd) & -REGION_BYTES;
+            if (growthBytes <= 0) {
                 OutOfMemoryExit.endProcess(REGION_BYTES);
             }
-            makeAccessible(accessibleRegionsEnd, growth);
+            makeAccessible(accessibleRegionsEnd, growthBytes);
             // The result does not matter: without huge pages everything works, but slower.
-            advise(accessibleRegionsEnd, growth, MADV_HUGEPAGE);
-            accessibleRegionsEnd += growth;
+            madvise(accessibleRegionsEnd, growthBytes, MADV_HUGEPAGE);
+            accessibleRegionsEnd += growthBytes;
         }
-        long region = nextRegionAddress;
+        long regionAddress = nextRegionAddress;
         nextRegionAddress += REGION_BYTES;
-        return region;
+        return regionAddress;
     }
 
     /// Sets whether the first access to a region may make all of it resident.
-    void setHugePageAllowed(long region, boolean isAllowed) {
-        advise(region, REGION_BYTES, isAllowed && !Swap.PROCESS.hasFileAt(region) ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+    void setHugePageAllowed(long regionAddress, boolean isAllowed) {
+        madvise(
+                regionAddress,
+                REGION_BYTES,
+                isAllowed && !Swap.PROCESS.isBackedBySwapFile(regionAddress) ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
     }
 
     /// Allocates a zeroed piece of whole pages.
-    synchronized long allocatePiece(long bytes) {
-        long address = (lowestPieceAddress - bytes) & -PAGE_BYTES;
+    synchronized long allocateLargeBlock(long bytes) {
+        long address = (lowestLargeBlockAddress - bytes) & -PAGE_BYTES;
         if (address < accessibleRegionsEnd) {
             OutOfMemoryExit.endProcess(bytes);
         }
-        makeAccessible(address, lowestPieceAddress - address);
-        lowestPieceAddress = address;
+        makeAccessible(address, lowestLargeBlockAddress - address);
+        lowestLargeBlockAddress = address;
         return address;
     }
 
     /// Makes the addresses of a large piece available for regions again. This works only for the lowest large piece.
-    /// Its pages must have been [discarded][#discardPages(long, long)].
+    /// Its pages must have been [discarded][#returnPagesToOs(long, long)].
     ///
     /// @return whether the addresses were taken back
-    synchronized boolean tryReclaimLowestPiece(long address, long bytes) {
-        if (address != lowestPieceAddress) {
+    synchronized boolean tryReclaimLowestLargeBlock(long address, long bytes) {
+        if (address != lowestLargeBlockAddress) {
             return false;
         }
-        lowestPieceAddress += bytes;
+        lowestLargeBlockAddress += bytes;
         return true;
     }
 
     /// Returns the pages of a region or a piece to the system; later reads find zeros.
-    void discardPages(long address, long bytes) {
+    void returnPagesToOs(long address, long bytes) {
         discardOrUnmapSwapPages(address, bytes);
     }
 
-    /// Like [#discardPages(long, long)], for the whole pages between two addresses of a region that is not
+    /// Like [#returnPagesToOs(long, long)], for the whole pages between two addresses of a region that is not
     /// swapped.
-    static void discardPagesBetween(long from, long to) {
-        long start = roundUpToPages(from);
-        long bytes = (to & -PAGE_BYTES) - start;
+    static void discardPagesBetween(long startAddress, long endAddress) {
+        long start = roundUpToPages(startAddress);
+        long bytes = (endAddress & -PAGE_BYTES) - start;
         if (bytes > 0) {
-            advise(start, bytes, MADV_DONTNEED);
+            madvise(start, bytes, MADV_DONTNEED);
         }
     }
 
@@ -157,44 +161,45 @@ final class AddressSpace {
 
     private static void discardOrUnmapSwapPages(long address, long bytes) {
         if (!Swap.PROCESS.unregisterSwapFile(address, bytes)) {
-            advise(address, bytes, MADV_DONTNEED);
-        } else if (map(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
+            madvise(address, bytes, MADV_DONTNEED);
+        } else if (mmap(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
             OutOfMemoryExit.endProcess(bytes);
         }
     }
 
     /// Maps zeroed small pages outside any address space.
-    static long mapStandalonePages(long bytes) {
+    static long mapPagesOutsideSlab(long bytes) {
         long address = reserveAddresses(bytes);
         if (address < 0) {
             OutOfMemoryExit.endProcess(bytes);
         }
         makeAccessible(address, bytes);
-        advise(address, bytes, MADV_NOHUGEPAGE);
+        madvise(address, bytes, MADV_NOHUGEPAGE);
         return address;
     }
 
-    /// Like [#discardPages(long, long)], for the result of [#mapStandalonePages(long)].
-    static void discardStandalonePages(long address, long bytes) {
+    /// Like [#returnPagesToOs(long, long)], for the result of [#mapPagesOutsideSlab(long)].
+    static void discardPagesOutsideSlab(long address, long bytes) {
         discardOrUnmapSwapPages(address, bytes);
-        advise(address, bytes, MADV_NOHUGEPAGE); // pages that replace a file have the default again
+        madvise(address, bytes, MADV_NOHUGEPAGE); // pages that replace a file have the default again
     }
 
-    /// See [SwapFile#map]. The pages are small, because the kernel reads and writes each one as a whole.
+    /// See [SwapFile#createAndMapFile]. The pages are small, because the kernel reads and writes each one as a
+    /// whole.
     static long mapFile(int descriptor, long address, long bytes) {
-        long mapped =
-                map(address, bytes, PROT_READ_WRITE, address == 0 ? MAP_SHARED : MAP_SHARED | MAP_FIXED, descriptor);
-        if (mapped >= 0) {
-            advise(mapped, bytes, MADV_RANDOM);
+        long mappedAddress =
+                mmap(address, bytes, PROT_READ_WRITE, address == 0 ? MAP_SHARED : MAP_SHARED | MAP_FIXED, descriptor);
+        if (mappedAddress >= 0) {
+            madvise(mappedAddress, bytes, MADV_RANDOM);
         }
-        return mapped;
+        return mappedAddress;
     }
 
     private static long reserveAddresses(long bytes) {
-        return map(0, bytes, PROT_NONE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1);
+        return mmap(0, bytes, PROT_NONE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1);
     }
 
-    private static long map(long address, long bytes, int protection, int flags, int descriptor) {
+    private static long mmap(long address, long bytes, int protection, int flags, int descriptor) {
         try {
             return (long) MMAP.invokeExact(address, bytes, protection, flags, descriptor, 0L);
         } catch (Throwable e) {
@@ -204,8 +209,8 @@ final class AddressSpace {
 
     private static void makeAccessible(long address, long bytes) {
         try {
-            int failed = (int) MPROTECT.invokeExact(address, bytes, PROT_READ_WRITE);
-            if (failed != 0) {
+            int resultCode = (int) MPROTECT.invokeExact(address, bytes, PROT_READ_WRITE);
+            if (resultCode != 0) {
                 OutOfMemoryExit.endProcess(bytes);
             }
         } catch (Throwable e) {
@@ -213,7 +218,7 @@ final class AddressSpace {
         }
     }
 
-    private static void advise(long address, long bytes, int advice) {
+    private static void madvise(long address, long bytes, int advice) {
         try {
             int ignored = (int) MADVISE.invokeExact(address, bytes, advice);
         } catch (Throwable e) {
@@ -235,7 +240,7 @@ final class AddressSpace {
         return LINKER.downcallHandle(function, descriptor);
     }
 
-    private static FunctionDescriptor addressRangeDescriptor() {
+    private static FunctionDescriptor rangeSyscallSignature() {
         return FunctionDescriptor.of(
                 ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT);
     }

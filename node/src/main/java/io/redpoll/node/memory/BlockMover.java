@@ -16,8 +16,8 @@ public final class BlockMover {
     private final SlabCache cacheForFreedBlocks;
 
     private final Evacuation evacuation;
-    private long movedCount;
-    private long skippedCount;
+    private long movedBlockCount;
+    private long skippedBlockCount;
 
     public BlockMover(SlabCache allocationCache, SlabCache cacheForFreedBlocks, Evacuation evacuation) {
         this.allocationCache = allocationCache;
@@ -26,47 +26,47 @@ public final class BlockMover {
     }
 
     /// How many blocks were moved.
-    public long movedCount() {
-        return movedCount;
+    public long movedBlockCount() {
+        return movedBlockCount;
     }
 
     /// How many blocks did not have to be moved.
-    public long skippedCount() {
-        return skippedCount;
+    public long skippedBlockCount() {
+        return skippedBlockCount;
     }
 
     /// How many blocks were checked.
-    public long checkedCount() {
-        return movedCount + skippedCount;
+    public long checkedBlockCount() {
+        return movedBlockCount + skippedBlockCount;
     }
 
     /// Returns a copy of the block, or the block itself if it need not be moved.
     ///
     /// @param bytes the allocated size
-    public long moveIfNeeded(long block, long bytes) {
-        long copy = copyIfNeeded(block, bytes);
-        freeIfCopied(block, copy, bytes);
-        return copy;
+    public long moveIfEvacuating(long blockAddress, long bytes) {
+        long newAddress = copyIfEvacuating(blockAddress, bytes);
+        freeIfCopied(blockAddress, newAddress, bytes);
+        return newAddress;
     }
 
-    /// Like [#moveIfNeeded(long, long)], but the caller must [free][#freeIfCopied(long, long, long)] the old
+    /// Like [#moveIfEvacuating(long, long)], but the caller must [free][#freeIfCopied(long, long, long)] the old
     /// block.
-    public long copyIfNeeded(long block, long bytes) {
-        if (!evacuation.shouldMove(block)) {
-            evacuation.onBlockNotMoved(block, bytes);
-            skippedCount++;
-            return block;
+    public long copyIfEvacuating(long blockAddress, long bytes) {
+        if (!evacuation.shouldMove(blockAddress)) {
+            evacuation.onBlockNotMoved(blockAddress, bytes);
+            skippedBlockCount++;
+            return blockAddress;
         }
-        long copy = allocationCache.allocate(bytes);
-        Memory.copy(block, copy, bytes);
-        movedCount++;
-        return copy;
+        long newAddress = allocationCache.allocate(bytes);
+        Memory.copy(blockAddress, newAddress, bytes);
+        movedBlockCount++;
+        return newAddress;
     }
 
     /// Frees a block if it was copied.
-    public void freeIfCopied(long block, long copy, long bytes) {
-        if (copy != block) {
-            cacheForFreedBlocks.free(block, bytes);
+    public void freeIfCopied(long blockAddress, long newAddress, long bytes) {
+        if (newAddress != blockAddress) {
+            cacheForFreedBlocks.free(blockAddress, bytes);
         }
     }
 }

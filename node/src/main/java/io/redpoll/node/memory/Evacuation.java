@@ -13,21 +13,21 @@ import java.util.List;
 public final class Evacuation {
     /// How much the allocator may grow above the process's ceiling. The plan needs one region, but clients can fill the
     /// free blocks that it counts on.
-    private static final long GROWTH_BYTES_MAX = 4 * Spans.LARGE_SPAN_BYTES;
+    private static final long RESIDENT_GROWTH_BYTES_MAX = 4 * Spans.LARGE_SPAN_BYTES;
 
     private final Slab slab;
     private final Spans spans;
-    private final List<Integer> regions;
+    private final List<Integer> regionIndexesToEmpty;
     private final long unswappedBytesMax;
-    private final boolean isSwapOut;
+    private final boolean movesBlocksToSwap;
 
     /// Begins to empty the regions with these numbers.
-    Evacuation(Slab slab, Spans spans, List<Integer> regions, boolean isSwapOut) {
-        this.isSwapOut = isSwapOut;
+    Evacuation(Slab slab, Spans spans, List<Integer> regionIndexesToEmpty, boolean movesBlocksToSwap) {
+        this.movesBlocksToSwap = movesBlocksToSwap;
         this.slab = slab;
         this.spans = spans;
-        this.regions = regions;
-        unswappedBytesMax = unswappedBytes() + GROWTH_BYTES_MAX;
+        this.regionIndexesToEmpty = regionIndexesToEmpty;
+        unswappedBytesMax = unswappedBytes() + RESIDENT_GROWTH_BYTES_MAX;
         markSpansEvacuating();
         slab.advanceEvacuationPhase();
     }
@@ -37,7 +37,7 @@ public final class Evacuation {
     }
 
     private void markSpansEvacuating() {
-        for (int region : regions) {
+        for (int region : regionIndexesToEmpty) {
             if (spans.beginEvacuation(region)) {
                 forEachSpan(region, BlockList::beginEvacuation);
             }
@@ -45,14 +45,14 @@ public final class Evacuation {
     }
 
     private interface Step {
-        void apply(BlockList blocks, int region, int spanIndex);
+        void apply(BlockList blocks, int regionIndex, int spanIndex);
     }
 
-    private void forEachSpan(int region, Step step) {
+    private void forEachSpan(int regionIndex, Step step) {
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.sizeClassOf(region, spanIndex);
-            if (owner != Spans.NO_SIZE_CLASS) {
-                step.apply(slab.blockListOf(owner), region, spanIndex);
+            int sizeClass = spans.sizeClassOf(regionIndex, spanIndex);
+            if (sizeClass != Spans.NO_SIZE_CLASS) {
+                step.apply(slab.blockListOf(sizeClass), regionIndex, spanIndex);
             }
         }
     }
@@ -67,26 +67,26 @@ public final class Evacuation {
     /// Called for a block that does not move, while nobody writes to it. A large piece belongs to no region, so a
     /// [swap-out][Slab#beginSwapOut()] takes it in place.
     public void onBlockNotMoved(long address, long bytes) {
-        if (isSwapOut && SizeClass.forBytes(bytes) >= SizeClass.SMALL_CLASS_COUNT) {
-            Swap.PROCESS.swapOutIfNeeded(address, LargePieces.pieceBytes(SizeClass.forBytes(bytes)));
+        if (movesBlocksToSwap && SizeClass.forBytes(bytes) >= SizeClass.SMALL_CLASS_COUNT) {
+            Swap.PROCESS.swapOutIfNeeded(address, LargePieces.pageAlignedBlockBytes(SizeClass.forBytes(bytes)));
         }
     }
 
     /// How many regions were chosen.
     public int regionCount() {
-        return regions.size();
+        return regionIndexesToEmpty.size();
     }
 
     /// Makes regions that were not emptied usable again. Called once, at the end.
     ///
     /// @return how many were emptied
-    public int end() {
-        int emptied = 0;
-        for (int region : regions) {
+    public int endAndCountEmptiedRegions() {
+        int emptiedRegionCount = 0;
+        for (int region : regionIndexesToEmpty) {
             forEachSpan(region, BlockList::endEvacuation);
-            emptied += spans.endEvacuation(region) ? 1 : 0;
+            emptiedRegionCount += spans.endEvacuation(region) ? 1 : 0;
         }
         slab.advanceEvacuationPhase();
-        return emptied;
+        return emptiedRegionCount;
     }
 }

@@ -15,7 +15,7 @@ final class EvacuationPlan {
     private final Spans spans;
 
     /// For each size class, the bytes of the free blocks in the regions that stay.
-    private long[] freeBytesByClass = new long[SizeClass.SMALL_CLASS_COUNT];
+    private long[] freeBytesBySizeClass = new long[SizeClass.SMALL_CLASS_COUNT];
 
     /// The free small spans in the regions that stay, and in the new one.
     private long freeSpanCount = Spans.SPANS_PER_REGION;
@@ -26,61 +26,62 @@ final class EvacuationPlan {
     }
 
     /// Returns the numbers of the regions. See [Slab#beginEvacuation(double, long)] for the parameters.
-    List<Integer> chooseRegions(double usedFractionMax, long bytesMax) {
+    List<Integer> chooseRegionsToEmpty(double usedFractionMax, long movedBytesMax) {
         var regions = new ArrayList<Region>();
-        for (int number = spans.regionCount() - 1; number >= 0; number--) {
-            if (spans.isInUse(number)) {
-                regions.add(measureRegion(number));
+        for (int regionIndex = spans.regionCount() - 1; regionIndex >= 0; regionIndex--) {
+            if (spans.isRegionInUse(regionIndex)) {
+                regions.add(measureRegion(regionIndex));
             }
         }
         regions.sort(Comparator.comparingLong(Region::usedBytes));
         var chosen = new ArrayList<Integer>();
-        long bytes = 0;
+        long bytesToMove = 0;
         for (var region : regions) {
             if (region.usedBytes() >= usedFractionMax * Spans.LARGE_SPAN_BYTES
-                    || bytes + region.usedBytes() > bytesMax) {
+                    || bytesToMove + region.usedBytes() > movedBytesMax) {
                 break;
             }
-            if (tryPlanEvacuation(region)) {
+            if (tryReserveRoomForRegion(region)) {
                 chosen.add(region.index());
-                bytes += region.usedBytes();
+                bytesToMove += region.usedBytes();
             }
         }
         boolean needsNewRegion = freeSpanCount < Spans.SPANS_PER_REGION;
         return needsNewRegion && chosen.size() == 1 ? List.of() : chosen;
     }
 
-    private Region measureRegion(int number) {
-        long taken = 0;
+    private Region measureRegion(int regionIndex) {
+        long usedBytes = 0;
         long freeBytes = Spans.LARGE_SPAN_BYTES;
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.sizeClassOf(number, spanIndex);
-            if (owner != Spans.NO_SIZE_CLASS) {
-                var blocks = slab.blockListOf(owner);
-                long ofSpan = Math.clamp(blocks.usedBytesInSpan(number, spanIndex), 0, blocks.spanCapacityBytes());
-                taken += ofSpan;
-                freeBytesByClass[owner] += blocks.spanCapacityBytes() - ofSpan;
+            int sizeClass = spans.sizeClassOf(regionIndex, spanIndex);
+            if (sizeClass != Spans.NO_SIZE_CLASS) {
+                var blocks = slab.blockListOf(sizeClass);
+                long usedBytesInSpan =
+                        Math.clamp(blocks.usedBytesInSpan(regionIndex, spanIndex), 0, blocks.spanCapacityBytes());
+                usedBytes += usedBytesInSpan;
+                freeBytesBySizeClass[sizeClass] += blocks.spanCapacityBytes() - usedBytesInSpan;
                 freeBytes -= blocks.spanBytes();
             }
         }
-        int free = (int) (Math.max(0, freeBytes) / Spans.SMALL_SPAN_BYTES);
-        freeSpanCount += free;
-        return new Region(number, taken, free);
+        int freeSpansInRegion = (int) (Math.max(0, freeBytes) / Spans.SMALL_SPAN_BYTES);
+        freeSpanCount += freeSpansInRegion;
+        return new Region(regionIndex, usedBytes, freeSpansInRegion);
     }
 
     /// Takes a region out of those that stay, if its blocks fit into the rest. Its free blocks are lost, and its used
     /// ones need room, so each span costs its whole capacity.
-    private boolean tryPlanEvacuation(Region region) {
-        long[] roomLeft = freeBytesByClass.clone();
+    private boolean tryReserveRoomForRegion(Region region) {
+        long[] remainingBytesBySizeClass = freeBytesBySizeClass.clone();
         long spansLeft = freeSpanCount - region.freeSpanCount();
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.sizeClassOf(region.index(), spanIndex);
-            if (owner == Spans.NO_SIZE_CLASS) {
+            int sizeClass = spans.sizeClassOf(region.index(), spanIndex);
+            if (sizeClass == Spans.NO_SIZE_CLASS) {
                 continue;
             }
-            var blocks = slab.blockListOf(owner);
-            if (roomLeft[owner] >= blocks.spanCapacityBytes()) {
-                roomLeft[owner] -= blocks.spanCapacityBytes();
+            var blocks = slab.blockListOf(sizeClass);
+            if (remainingBytesBySizeClass[sizeClass] >= blocks.spanCapacityBytes()) {
+                remainingBytesBySizeClass[sizeClass] -= blocks.spanCapacityBytes();
             } else if (blocks.spanBytes() == Spans.SMALL_SPAN_BYTES) {
                 spansLeft--;
             } else {
@@ -90,7 +91,7 @@ final class EvacuationPlan {
         if (spansLeft < 0) {
             return false;
         }
-        freeBytesByClass = roomLeft;
+        freeBytesBySizeClass = remainingBytesBySizeClass;
         freeSpanCount = spansLeft;
         return true;
     }

@@ -22,7 +22,7 @@ final class LargePieces {
     private final TreeMap<Long, Long> freeLengthByAddress = new TreeMap<>();
 
     /// The first addresses of the same ranges, by the largest size class that they can hold.
-    private final TreeMap<Integer, TreeSet<Long>> freeAddressesByClass = new TreeMap<>();
+    private final TreeMap<Integer, TreeSet<Long>> freeAddressesBySizeClass = new TreeMap<>();
 
     private final AtomicLong reservedBytes = new AtomicLong();
 
@@ -37,8 +37,8 @@ final class LargePieces {
 
     /// Allocates a zeroed piece of this size class.
     long allocate(int sizeClass) {
-        long bytes = pieceBytes(sizeClass);
-        boolean needsSwap = Swap.PROCESS.isNeededFor(bytes);
+        long bytes = pageAlignedBlockBytes(sizeClass);
+        boolean needsSwap = Swap.PROCESS.isSwapNeededFor(bytes);
         long address = allocateRange(sizeClass);
         if (needsSwap || (ResidentPages.needsLimitCheck(bytes) && !ResidentPages.tryPopulate(address, bytes))) {
             Swap.PROCESS.tryBackWithFile(address, bytes);
@@ -47,62 +47,62 @@ final class LargePieces {
     }
 
     private synchronized long allocateRange(int sizeClass) {
-        long bytes = pieceBytes(sizeClass);
+        long bytes = pageAlignedBlockBytes(sizeClass);
         reservedBytes.addAndGet(bytes);
-        long highest = 0;
-        for (var addresses : freeAddressesByClass.tailMap(sizeClass).values()) {
-            highest = Math.max(highest, addresses.last());
+        long highestFreeAddress = 0;
+        for (var addresses : freeAddressesBySizeClass.tailMap(sizeClass).values()) {
+            highestFreeAddress = Math.max(highestFreeAddress, addresses.last());
         }
-        if (highest == 0) {
-            return addressSpace.allocatePiece(bytes);
+        if (highestFreeAddress == 0) {
+            return addressSpace.allocateLargeBlock(bytes);
         }
-        long restBytes = removeFreeRange(highest) - bytes;
+        long restBytes = removeFreeRange(highestFreeAddress) - bytes;
         if (restBytes > 0) {
-            addFreeRange(highest, restBytes);
+            addFreeRange(highestFreeAddress, restBytes);
         }
-        return highest + restBytes;
+        return highestFreeAddress + restBytes;
     }
 
     synchronized void free(long address, int sizeClass) {
-        long bytes = pieceBytes(sizeClass);
-        addressSpace.discardPages(address, bytes);
+        long bytes = pageAlignedBlockBytes(sizeClass);
+        addressSpace.returnPagesToOs(address, bytes);
         reservedBytes.addAndGet(-bytes);
-        long from = address;
-        long to = address + bytes;
-        var before = freeLengthByAddress.lowerEntry(address);
-        if (before != null && before.getKey() + before.getValue() == address) {
-            from -= removeFreeRange(before.getKey());
+        long mergedStartAddress = address;
+        long mergedEndAddress = address + bytes;
+        var precedingFreeRange = freeLengthByAddress.lowerEntry(address);
+        if (precedingFreeRange != null && precedingFreeRange.getKey() + precedingFreeRange.getValue() == address) {
+            mergedStartAddress -= removeFreeRange(precedingFreeRange.getKey());
         }
-        if (freeLengthByAddress.containsKey(to)) {
-            to += removeFreeRange(to);
+        if (freeLengthByAddress.containsKey(mergedEndAddress)) {
+            mergedEndAddress += removeFreeRange(mergedEndAddress);
         }
-        if (!addressSpace.tryReclaimLowestPiece(from, to - from)) {
-            addFreeRange(from, to - from);
+        if (!addressSpace.tryReclaimLowestLargeBlock(mergedStartAddress, mergedEndAddress - mergedStartAddress)) {
+            addFreeRange(mergedStartAddress, mergedEndAddress - mergedStartAddress);
         }
     }
 
     private void addFreeRange(long address, long bytes) {
         freeLengthByAddress.put(address, bytes);
-        freeAddressesByClass
-                .computeIfAbsent(largestClassIn(bytes), _ -> new TreeSet<>())
+        freeAddressesBySizeClass
+                .computeIfAbsent(largestSizeClassFitting(bytes), _ -> new TreeSet<>())
                 .add(address);
     }
 
     /// Returns the length of the range.
     private long removeFreeRange(long address) {
         long bytes = Objects.requireNonNull(freeLengthByAddress.remove(address));
-        freeAddressesByClass.computeIfPresent(largestClassIn(bytes), (_, addresses) -> {
+        freeAddressesBySizeClass.computeIfPresent(largestSizeClassFitting(bytes), (_, addresses) -> {
             addresses.remove(address);
             return addresses.isEmpty() ? null : addresses;
         });
         return bytes;
     }
 
-    static long pieceBytes(int sizeClass) {
+    static long pageAlignedBlockBytes(int sizeClass) {
         return AddressSpace.roundUpToPages(SizeClass.blockBytes(sizeClass));
     }
 
-    private static int largestClassIn(long bytes) {
+    private static int largestSizeClassFitting(long bytes) {
         return SizeClass.forBytes(bytes + 1) - 1;
     }
 }

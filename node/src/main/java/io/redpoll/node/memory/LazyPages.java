@@ -13,7 +13,7 @@ public final class LazyPages {
     public static final int CAPACITY_BYTES = 128 << 10;
 
     private static final Cleaner CLEANER = Cleaner.create();
-    private static final Queue<Long> FREE_ADDRESSES = new ConcurrentLinkedQueue<>();
+    private static final Queue<Long> RECYCLED_ADDRESSES = new ConcurrentLinkedQueue<>();
 
     /// 0 before the first write.
     private volatile long address;
@@ -21,14 +21,14 @@ public final class LazyPages {
     private volatile boolean isCleared = true;
 
     /// Whether nothing was written since the creation or the last [#clear()].
-    public boolean isUnused() {
+    public boolean isAllZero() {
         return isCleared;
     }
 
     public int getInt(long offset) {
         assert offset >= 0 && offset <= CAPACITY_BYTES - Integer.BYTES;
-        long start = address;
-        int value = start == 0 ? 0 : Memory.getInt(start + offset);
+        long startAddress = address;
+        int value = startAddress == 0 ? 0 : Memory.getInt(startAddress + offset);
         Reference.reachabilityFence(this);
         return value;
     }
@@ -42,8 +42,8 @@ public final class LazyPages {
 
     public long getLong(long offset) {
         assert offset >= 0 && offset <= CAPACITY_BYTES - Long.BYTES;
-        long start = address;
-        long value = start == 0 ? 0 : Memory.getLong(start + offset);
+        long startAddress = address;
+        long value = startAddress == 0 ? 0 : Memory.getLong(startAddress + offset);
         Reference.reachabilityFence(this);
         return value;
     }
@@ -57,13 +57,14 @@ public final class LazyPages {
 
     private synchronized long prepareForWrite() {
         if (address == 0) {
-            var free = FREE_ADDRESSES.poll();
-            long start = free == null ? AddressSpace.mapStandalonePages(CAPACITY_BYTES) : free;
+            var recycledAddress = RECYCLED_ADDRESSES.poll();
+            long startAddress =
+                    recycledAddress == null ? AddressSpace.mapPagesOutsideSlab(CAPACITY_BYTES) : recycledAddress;
             CLEANER.register(this, () -> {
-                AddressSpace.discardStandalonePages(start, CAPACITY_BYTES);
-                FREE_ADDRESSES.add(start);
+                AddressSpace.discardPagesOutsideSlab(startAddress, CAPACITY_BYTES);
+                RECYCLED_ADDRESSES.add(startAddress);
             });
-            address = start;
+            address = startAddress;
         }
         if (isCleared) {
             Swap.PROCESS.swapLazyPagesIfNeeded(address);
@@ -75,7 +76,7 @@ public final class LazyPages {
     /// Sets all bytes to 0, and returns the pages to the system. No other thread may write meanwhile.
     public void clear() {
         if (!isCleared) {
-            AddressSpace.discardStandalonePages(address, CAPACITY_BYTES);
+            AddressSpace.discardPagesOutsideSlab(address, CAPACITY_BYTES);
             isCleared = true;
         }
         Reference.reachabilityFence(this);

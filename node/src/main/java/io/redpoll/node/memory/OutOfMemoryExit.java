@@ -12,12 +12,12 @@ public final class OutOfMemoryExit {
     /// Logs the failure and halts the process. Continuing would be unsafe: a running command may already have freed the
     /// value that it was replacing, or reserved space in the journal, and partly loaded data must not be served.
     ///
-    /// @param bytes the size of the allocation that failed
-    public static void endProcess(long bytes) {
+    /// @param requestedBytes the size of the allocation that failed
+    public static void endProcess(long requestedBytes) {
         LOG.log(
                 Level.SEVERE,
                 "Out of memory: the system refused {0} bytes. Lower maxmemory, or see vm.overcommit_memory and ulimit -v",
-                Long.toString(bytes));
+                Long.toString(requestedBytes));
         Runtime.getRuntime().halt(1);
     }
 }

@@ -6,23 +6,23 @@ public final class ShortageTimer {
     static final long UPDATE_GAP_MS_MAX = 1_000;
 
     private volatile boolean isMemoryShort;
-    private long shortSinceMs;
+    private long shortageStartMs;
     private long lastUpdateMs;
 
     /// Notes the present state.
     ///
     /// @param nowMs the time of a clock that may jump in both directions
     /// @return the milliseconds since the shortage began; 0 if there is none
-    public long updateAndMeasureMs(boolean isShortNow, long nowMs) {
+    public long updateAndGetShortageMs(boolean isShortNow, long nowMs) {
         return isMemoryShort || isShortNow ? measureShortageMs(isShortNow, nowMs) : 0;
     }
 
     private synchronized long measureShortageMs(boolean isShortNow, long nowMs) {
-        boolean continues = isMemoryShort && isShortNow && Math.abs(nowMs - lastUpdateMs) < UPDATE_GAP_MS_MAX;
-        shortSinceMs = continues ? Math.min(shortSinceMs, nowMs) : nowMs;
+        boolean isShortageOngoing = isMemoryShort && isShortNow && Math.abs(nowMs - lastUpdateMs) < UPDATE_GAP_MS_MAX;
+        shortageStartMs = isShortageOngoing ? Math.min(shortageStartMs, nowMs) : nowMs;
         lastUpdateMs = nowMs;
         isMemoryShort = isShortNow;
-        return nowMs - shortSinceMs;
+        return nowMs - shortageStartMs;
     }
 
     /// The state at the last update.

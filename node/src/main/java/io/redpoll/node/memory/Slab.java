@@ -24,9 +24,9 @@ public final class Slab {
 
     private final AddressSpace addressSpace;
     private final Spans spans;
-    private final LargePieces largePieces;
-    private final BlockList[] blockLists = new BlockList[SizeClass.SMALL_CLASS_COUNT];
-    private final Set<SlabCache> caches = ConcurrentHashMap.newKeySet();
+    private final LargePieces largeBlockAllocator;
+    private final BlockList[] blockListsBySizeClass = new BlockList[SizeClass.SMALL_CLASS_COUNT];
+    private final Set<SlabCache> threadCaches = ConcurrentHashMap.newKeySet();
     private final AtomicLong usedBytesInSpans = new AtomicLong();
     private final AtomicInteger evacuationPhase = new AtomicInteger();
 
@@ -36,62 +36,62 @@ public final class Slab {
                 64 * Long.highestOneBit(physicalMemoryBytes()), ADDRESS_SPACE_BYTES_MIN, ADDRESS_SPACE_BYTES_MAX));
     }
 
-    /// @param addressBytes how much address space to reserve; this limits the memory that can ever be in use
-    public Slab(long addressBytes) {
-        addressSpace = new AddressSpace(addressBytes);
+    /// @param addressSpaceBytes how much address space to reserve; this limits the memory that can ever be in use
+    public Slab(long addressSpaceBytes) {
+        addressSpace = new AddressSpace(addressSpaceBytes);
         spans = new Spans(addressSpace);
-        largePieces = new LargePieces(addressSpace);
-        for (int sizeClass = 0; sizeClass < blockLists.length; sizeClass++) {
-            blockLists[sizeClass] = new BlockList(spans, sizeClass);
+        largeBlockAllocator = new LargePieces(addressSpace);
+        for (int sizeClass = 0; sizeClass < blockListsBySizeClass.length; sizeClass++) {
+            blockListsBySizeClass[sizeClass] = new BlockList(spans, sizeClass);
         }
     }
 
     /// Creates a cache for one thread, which must close it when it ends.
-    public SlabCache openCache() {
+    public SlabCache openThreadCache() {
         var cache = new SlabCache(this);
-        caches.add(cache);
+        threadCaches.add(cache);
         return cache;
     }
 
     /// Bytes in use, including rounding. Cheap, and inexact by at most [SlabCache#UNREPORTED_BYTES_MAX] for each cache.
     public long usedBytes() {
-        return usedBytesInSpans.get() + largePieces.reservedBytes();
+        return usedBytesInSpans.get() + largeBlockAllocator.reservedBytes();
     }
 
     /// Like [#usedBytes()], exact if no thread is allocating.
     public long exactUsedBytes() {
         long sum = usedBytes();
-        for (var cache : caches) {
-            sum += cache.unreportedBytes();
+        for (var cache : threadCaches) {
+            sum += cache.unreportedUsedBytes();
         }
         return sum;
     }
 
     /// Bytes that the allocator has reserved from the operating system.
     public long reservedBytes() {
-        return spans.reservedBytes() + largePieces.reservedBytes();
+        return spans.reservedBytes() + largeBlockAllocator.reservedBytes();
     }
 
     /// The [reserved][#reservedBytes()] bytes that are not [in use][#usedBytes()]. Unlike the difference of two
     /// calls, this never includes a large piece that is being allocated or freed.
-    public long wastedBytes() {
+    public long unusedBytesInSpans() {
         return spans.reservedBytes() - usedBytesInSpans.get();
     }
 
     /// Whether the 64 bytes at the address can be read without a fault: for prefetching without a lock, when the
     /// address may be out of date.
     public boolean isSafeToRead(long address) {
-        return addressSpace.contains(address);
+        return addressSpace.isSafeToRead(address);
     }
 
     /// Begins to empty regions that are mostly free, so that they can be returned to the system. Only one evacuation
     /// may run at a time.
     ///
     /// @param usedFractionMax a region is not emptied if at least this fraction of it (0 to 1) is in use
-    /// @param bytesMax the limit for the total used bytes of the chosen regions
+    /// @param movedBytesMax the limit for the total used bytes of the chosen regions
     /// @return null if there are no regions to empty
-    public @Nullable Evacuation beginEvacuation(double usedFractionMax, long bytesMax) {
-        var regions = new EvacuationPlan(this, spans).chooseRegions(usedFractionMax, bytesMax);
+    public @Nullable Evacuation beginEvacuation(double usedFractionMax, long movedBytesMax) {
+        var regions = new EvacuationPlan(this, spans).chooseRegionsToEmpty(usedFractionMax, movedBytesMax);
         return regions.isEmpty() ? null : new Evacuation(this, spans, regions, false);
     }
 
@@ -109,21 +109,21 @@ public final class Slab {
                 this, spans, regions.stream().limit(REGIONS_PER_SWAP_OUT).toList(), true);
     }
 
-    /// The part of the [waste][#wastedBytes()] that [#discardEmptyRegions()] would return.
+    /// The part of the [waste][#unusedBytesInSpans()] that [#returnEmptyRegionsToOs()] would return.
     public long emptyRegionBytes() {
         return spans.emptyRegionBytes();
     }
 
     /// Returns the pages of the empty regions that are kept for reuse to the system.
-    public void discardEmptyRegions() {
+    public void returnEmptyRegionsToOs() {
         spans.discardEmptyRegions();
     }
 
     /// Returns free pages of regions that an evacuation could not empty. These regions lose their huge pages, so
     /// this is only for a process that is short of memory.
-    public void discardFreePages() {
+    public void returnFreePagesToOs() {
         spans.discardFreeSpans();
-        for (var list : blockLists) {
+        for (var list : blockListsBySizeClass) {
             list.discardPagesOfFreeBlocks();
         }
     }
@@ -142,11 +142,11 @@ public final class Slab {
     }
 
     BlockList blockListOf(int sizeClass) {
-        return blockLists[sizeClass];
+        return blockListsBySizeClass[sizeClass];
     }
 
-    LargePieces largePieces() {
-        return largePieces;
+    LargePieces largeBlockAllocator() {
+        return largeBlockAllocator;
     }
 
     void addUsedBytes(long bytes) {
@@ -154,7 +154,7 @@ public final class Slab {
     }
 
     void unregisterCache(SlabCache cache) {
-        caches.remove(cache);
+        threadCaches.remove(cache);
     }
 
     private static long physicalMemoryBytes() {

@@ -11,13 +11,13 @@ public final class SlabCache {
     /// The maximum error that each cache adds to [Slab#usedBytes()].
     public static final long UNREPORTED_BYTES_MAX = 16 << 10;
 
-    private static final int BATCH_BLOCKS_MAX = 64;
-    private static final long BATCH_BYTES = 16 << 10;
+    private static final int BLOCKS_PER_REFILL_MAX = 64;
+    private static final long BYTES_PER_REFILL = 16 << 10;
 
     private final Slab slab;
-    private final long[] cachedBlocks = new long[SizeClass.SMALL_CLASS_COUNT * 2 * BATCH_BLOCKS_MAX];
+    private final long[] cachedBlockAddresses = new long[SizeClass.SMALL_CLASS_COUNT * 2 * BLOCKS_PER_REFILL_MAX];
     private final int[] cachedCountByClass = new int[SizeClass.SMALL_CLASS_COUNT];
-    private long unreportedBytes;
+    private long unreportedUsedBytes;
 
     /// The last [phase][Slab#evacuationPhase()] without an evacuation that this cache has seen.
     private int lastPhaseWithoutEvacuation;
@@ -30,25 +30,25 @@ public final class SlabCache {
     }
 
     /// Allocates a block of at least `bytes`, which is not cleared. It is aligned to 8 bytes; to 64 if
-    /// [SizeClass#roundUp(long)] of `bytes` is a multiple of 64.
+    /// [SizeClass#roundUpToBlockBytes(long)] of `bytes` is a multiple of 64.
     /// If the system has no more, [the process ends][OutOfMemoryExit].
     public long allocate(long bytes) {
         int sizeClass = SizeClass.forBytes(bytes);
         long address = sizeClass >= SizeClass.SMALL_CLASS_COUNT
-                ? slab.largePieces().allocate(sizeClass)
+                ? slab.largeBlockAllocator().allocate(sizeClass)
                 : allocateBlock(sizeClass);
         assert Memory.reportAllocatedToChecker(address, SizeClass.blockBytes(sizeClass));
         return address;
     }
 
     private long allocateBlock(int sizeClass) {
-        int count = cachedCountByClass[sizeClass];
-        if (count == 0) {
-            count = refillFromSlab(sizeClass);
+        int cachedCount = cachedCountByClass[sizeClass];
+        if (cachedCount == 0) {
+            cachedCount = refillFromSlab(sizeClass);
         }
-        cachedCountByClass[sizeClass] = count - 1;
+        cachedCountByClass[sizeClass] = cachedCount - 1;
         addUsedBytes(SizeClass.blockBytes(sizeClass));
-        return cachedBlocks[sizeClass * 2 * BATCH_BLOCKS_MAX + count - 1];
+        return cachedBlockAddresses[sizeClass * 2 * BLOCKS_PER_REFILL_MAX + cachedCount - 1];
     }
 
     /// Frees a block, whichever cache it came from.
@@ -58,19 +58,19 @@ public final class SlabCache {
         int sizeClass = SizeClass.forBytes(bytes);
         assert Memory.reportFreedToChecker(address, SizeClass.blockBytes(sizeClass));
         if (sizeClass >= SizeClass.SMALL_CLASS_COUNT) {
-            slab.largePieces().free(address, sizeClass);
+            slab.largeBlockAllocator().free(address, sizeClass);
             return;
         }
         addUsedBytes(-SizeClass.blockBytes(sizeClass));
         if (slab.evacuationPhase() != lastPhaseWithoutEvacuation && freeIfEvacuating(address, sizeClass)) {
             return;
         }
-        int count = cachedCountByClass[sizeClass];
-        if (count == 2 * blocksPerBatch(sizeClass)) {
-            count = releaseOlderHalf(sizeClass);
+        int cachedCount = cachedCountByClass[sizeClass];
+        if (cachedCount == 2 * blocksPerBatch(sizeClass)) {
+            cachedCount = releaseOlderHalf(sizeClass);
         }
-        cachedBlocks[sizeClass * 2 * BATCH_BLOCKS_MAX + count] = address;
-        cachedCountByClass[sizeClass] = count + 1;
+        cachedBlockAddresses[sizeClass * 2 * BLOCKS_PER_REFILL_MAX + cachedCount] = address;
+        cachedCountByClass[sizeClass] = cachedCount + 1;
     }
 
     /// During an evacuation, a block of a region that is being emptied must not be used again.
@@ -97,7 +97,10 @@ public final class SlabCache {
         for (int sizeClass = 0; sizeClass < cachedCountByClass.length; sizeClass++) {
             if (cachedCountByClass[sizeClass] > 0) {
                 slab.blockListOf(sizeClass)
-                        .freeBlocks(cachedBlocks, sizeClass * 2 * BATCH_BLOCKS_MAX, cachedCountByClass[sizeClass]);
+                        .freeBlocks(
+                                cachedBlockAddresses,
+                                sizeClass * 2 * BLOCKS_PER_REFILL_MAX,
+                                cachedCountByClass[sizeClass]);
                 cachedCountByClass[sizeClass] = 0;
             }
         }
@@ -106,40 +109,42 @@ public final class SlabCache {
     /// Releases all cached blocks to the slab; nothing may be allocated or freed afterwards.
     public void close() {
         releaseCachedBlocks();
-        slab.addUsedBytes(unreportedBytes);
-        unreportedBytes = 0;
+        slab.addUsedBytes(unreportedUsedBytes);
+        unreportedUsedBytes = 0;
         slab.unregisterCache(this);
     }
 
-    long unreportedBytes() {
-        return unreportedBytes;
+    long unreportedUsedBytes() {
+        return unreportedUsedBytes;
     }
 
     private int refillFromSlab(int sizeClass) {
-        int batch = blocksPerBatch(sizeClass);
-        slab.blockListOf(sizeClass).allocateBlocks(cachedBlocks, sizeClass * 2 * BATCH_BLOCKS_MAX, batch);
-        return batch;
+        int batchBlockCount = blocksPerBatch(sizeClass);
+        slab.blockListOf(sizeClass)
+                .allocateBlocks(cachedBlockAddresses, sizeClass * 2 * BLOCKS_PER_REFILL_MAX, batchBlockCount);
+        return batchBlockCount;
     }
 
     /// Releases the older half of the cached blocks of a size class, which is at the bottom of the stack.
     private int releaseOlderHalf(int sizeClass) {
-        int batch = blocksPerBatch(sizeClass);
-        int bottom = sizeClass * 2 * BATCH_BLOCKS_MAX;
-        slab.blockListOf(sizeClass).freeBlocks(cachedBlocks, bottom, batch);
-        System.arraycopy(cachedBlocks, bottom + batch, cachedBlocks, bottom, batch);
-        return batch;
+        int batchBlockCount = blocksPerBatch(sizeClass);
+        int firstIndex = sizeClass * 2 * BLOCKS_PER_REFILL_MAX;
+        slab.blockListOf(sizeClass).freeBlocks(cachedBlockAddresses, firstIndex, batchBlockCount);
+        System.arraycopy(
+                cachedBlockAddresses, firstIndex + batchBlockCount, cachedBlockAddresses, firstIndex, batchBlockCount);
+        return batchBlockCount;
     }
 
     private void addUsedBytes(long bytes) {
-        long sum = unreportedBytes + bytes;
-        if (sum > UNREPORTED_BYTES_MAX || sum < -UNREPORTED_BYTES_MAX) {
-            slab.addUsedBytes(sum);
-            sum = 0;
+        long pendingBytes = unreportedUsedBytes + bytes;
+        if (pendingBytes > UNREPORTED_BYTES_MAX || pendingBytes < -UNREPORTED_BYTES_MAX) {
+            slab.addUsedBytes(pendingBytes);
+            pendingBytes = 0;
         }
-        unreportedBytes = sum;
+        unreportedUsedBytes = pendingBytes;
     }
 
     private static int blocksPerBatch(int sizeClass) {
-        return Math.clamp(BATCH_BYTES / SizeClass.blockBytes(sizeClass), 1, BATCH_BLOCKS_MAX);
+        return Math.clamp(BYTES_PER_REFILL / SizeClass.blockBytes(sizeClass), 1, BLOCKS_PER_REFILL_MAX);
     }
 }

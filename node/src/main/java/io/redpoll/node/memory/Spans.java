@@ -37,7 +37,7 @@ final class Spans {
     private int regionCount;
 
     /// For each region, a bit for each small span that is free.
-    private int[] freeSpanMasks = new int[64];
+    private int[] freeSpanMaskByRegion = new int[64];
 
     /// For each region and each span index in it: the size class of the span's blocks plus 1, or 0 for a free span. A
     /// large span has index 0.
@@ -51,12 +51,12 @@ final class Spans {
     private final ArrayDeque<Integer> partlyUsedRegions = new ArrayDeque<>();
 
     /// The regions that have not changed since their free spans were discarded.
-    private final BitSet trimmedRegions = new BitSet();
+    private final BitSet regionsWithFreeSpansDiscarded = new BitSet();
 
     /// Regions with nothing in use. `warmEmptyRegions` still have their pages; `coldEmptyRegions` have returned
     /// them to the system.
     private final ArrayDeque<Integer> residentEmptyRegions = new ArrayDeque<>();
-    private final ArrayDeque<Integer> discardedEmptyRegions = new ArrayDeque<>();
+    private final ArrayDeque<Integer> nonResidentEmptyRegions = new ArrayDeque<>();
 
     Spans(AddressSpace addressSpace) {
         this.addressSpace = addressSpace;
@@ -69,15 +69,15 @@ final class Spans {
     /// @param sizeClass the size class of the blocks in the span
     long allocate(long bytes, int sizeClass) {
         var ceiling = MemoryCeiling.PROCESS;
-        long span = pickSpanAddress(bytes, sizeClass, Swap.PROCESS.isNeededFor(LARGE_SPAN_BYTES));
-        if (ceiling.bytes() > 0 && span % LARGE_SPAN_BYTES == 0) {
+        long spanAddress = takeFreeSpan(bytes, sizeClass, Swap.PROCESS.isSwapNeededFor(LARGE_SPAN_BYTES));
+        if (ceiling.bytes() > 0 && spanAddress % LARGE_SPAN_BYTES == 0) {
             addressSpace.setHugePageAllowed(
-                    span, bytes == SMALL_SPAN_BYTES || ceiling.hasRoom(FREE_BYTES_FOR_HUGE_PAGE_MIN));
+                    spanAddress, bytes == SMALL_SPAN_BYTES || ceiling.hasRoom(FREE_BYTES_FOR_HUGE_PAGE_MIN));
         }
-        return span;
+        return spanAddress;
     }
 
-    private synchronized long pickSpanAddress(long bytes, int sizeClass, boolean needsSwap) {
+    private synchronized long takeFreeSpan(long bytes, int sizeClass, boolean needsSwap) {
         return bytes == SMALL_SPAN_BYTES && !partlyUsedRegions.isEmpty()
                 ? takeFromPartlyUsedRegion(sizeClass)
                 : takeFromEmptyRegion(takeEmptyRegion(needsSwap), bytes, sizeClass);
@@ -87,63 +87,63 @@ final class Spans {
     synchronized long tryAllocateSwapped(long bytes, int sizeClass) {
         if (bytes == SMALL_SPAN_BYTES
                 && !partlyUsedRegions.isEmpty()
-                && Swap.PROCESS.hasFileAt(addressSpace.regionAddress(partlyUsedRegions.getFirst()))) {
+                && Swap.PROCESS.isBackedBySwapFile(addressSpace.regionAddress(partlyUsedRegions.getFirst()))) {
             return takeFromPartlyUsedRegion(sizeClass);
         }
-        int region = takeDiscardedRegion();
-        if (!Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(region), LARGE_SPAN_BYTES)) {
-            discardRegion(region);
+        int regionIndex = takeNonResidentRegion();
+        if (!Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(regionIndex), LARGE_SPAN_BYTES)) {
+            discardRegion(regionIndex);
             return 0;
         }
-        return takeFromEmptyRegion(region, bytes, sizeClass);
+        return takeFromEmptyRegion(regionIndex, bytes, sizeClass);
     }
 
-    private long takeFromEmptyRegion(int region, long bytes, int sizeClass) {
+    private long takeFromEmptyRegion(int regionIndex, long bytes, int sizeClass) {
         if (bytes == LARGE_SPAN_BYTES) {
-            spanSizeClasses[region * SPANS_PER_REGION] = (byte) (sizeClass + 1);
-            return addressSpace.regionAddress(region);
+            spanSizeClasses[regionIndex * SPANS_PER_REGION] = (byte) (sizeClass + 1);
+            return addressSpace.regionAddress(regionIndex);
         }
-        freeSpanMasks[region] = ALL_FREE_MASK;
-        partlyUsedRegions.addFirst(region);
+        freeSpanMaskByRegion[regionIndex] = ALL_FREE_MASK;
+        partlyUsedRegions.addFirst(regionIndex);
         return takeFromPartlyUsedRegion(sizeClass);
     }
 
     private long takeFromPartlyUsedRegion(int sizeClass) {
-        int region = partlyUsedRegions.getFirst();
-        int span = Integer.numberOfTrailingZeros(freeSpanMasks[region]);
-        freeSpanMasks[region] &= freeSpanMasks[region] - 1;
-        trimmedRegions.clear(region);
-        if (freeSpanMasks[region] == 0) {
+        int regionIndex = partlyUsedRegions.getFirst();
+        int spanIndex = Integer.numberOfTrailingZeros(freeSpanMaskByRegion[regionIndex]);
+        freeSpanMaskByRegion[regionIndex] &= freeSpanMaskByRegion[regionIndex] - 1;
+        regionsWithFreeSpansDiscarded.clear(regionIndex);
+        if (freeSpanMaskByRegion[regionIndex] == 0) {
             partlyUsedRegions.removeFirst();
         }
-        spanSizeClasses[region * SPANS_PER_REGION + span] = (byte) (sizeClass + 1);
-        return addressSpace.regionAddress(region) + span * SMALL_SPAN_BYTES;
+        spanSizeClasses[regionIndex * SPANS_PER_REGION + spanIndex] = (byte) (sizeClass + 1);
+        return addressSpace.regionAddress(regionIndex) + spanIndex * SMALL_SPAN_BYTES;
     }
 
     synchronized void free(long address, long bytes) {
-        int region = addressSpace.regionIndexOf(address);
-        int span = (int) ((address - addressSpace.regionAddress(region)) / SMALL_SPAN_BYTES);
-        spanSizeClasses[region * SPANS_PER_REGION + span] = 0;
-        trimmedRegions.clear(region);
+        int regionIndex = addressSpace.regionIndexOf(address);
+        int spanIndex = (int) ((address - addressSpace.regionAddress(regionIndex)) / SMALL_SPAN_BYTES);
+        spanSizeClasses[regionIndex * SPANS_PER_REGION + spanIndex] = 0;
+        regionsWithFreeSpansDiscarded.clear(regionIndex);
         if (bytes == SMALL_SPAN_BYTES) {
-            int before = freeSpanMasks[region];
-            freeSpanMasks[region] = before | (1 << span);
-            if (freeSpanMasks[region] != ALL_FREE_MASK) {
-                if (before == 0 && !isRegionEvacuating[region]) {
-                    partlyUsedRegions.addLast(region);
+            int previousFreeMask = freeSpanMaskByRegion[regionIndex];
+            freeSpanMaskByRegion[regionIndex] = previousFreeMask | (1 << spanIndex);
+            if (freeSpanMaskByRegion[regionIndex] != ALL_FREE_MASK) {
+                if (previousFreeMask == 0 && !isRegionEvacuating[regionIndex]) {
+                    partlyUsedRegions.addLast(regionIndex);
                 }
                 return;
             }
-            if (!isRegionEvacuating[region]) {
-                partlyUsedRegions.remove(region);
+            if (!isRegionEvacuating[regionIndex]) {
+                partlyUsedRegions.remove(regionIndex);
             }
-            freeSpanMasks[region] = 0;
+            freeSpanMaskByRegion[regionIndex] = 0;
         }
-        isRegionEvacuating[region] = false;
+        isRegionEvacuating[regionIndex] = false;
         if (residentEmptyRegions.size() < RESIDENT_EMPTY_REGIONS_MAX) {
-            residentEmptyRegions.addLast(region);
+            residentEmptyRegions.addLast(regionIndex);
         } else {
-            discardRegion(region);
+            discardRegion(regionIndex);
         }
     }
 
@@ -159,30 +159,31 @@ final class Spans {
     /// Returns the pages of the free spans in mostly free regions to the system. They still count as reserved.
     synchronized void discardFreeSpans() {
         partlyUsedRegions.reversed().stream()
-                .filter(region ->
-                        !trimmedRegions.get(region) && Integer.bitCount(freeSpanMasks[region]) >= SPANS_PER_REGION / 2)
-                .filter(region -> !Swap.PROCESS.hasFileAt(addressSpace.regionAddress(region)))
+                .filter(region -> !regionsWithFreeSpansDiscarded.get(region)
+                        && Integer.bitCount(freeSpanMaskByRegion[region]) >= SPANS_PER_REGION / 2)
+                .filter(region -> !Swap.PROCESS.isBackedBySwapFile(addressSpace.regionAddress(region)))
                 .limit(REGIONS_PER_DISCARD_MAX)
                 .forEach(this::discardFreeSpans);
     }
 
-    private void discardFreeSpans(int region) {
-        trimmedRegions.set(region);
-        useSmallPages(addressSpace.regionAddress(region));
-        for (int spans = freeSpanMasks[region]; spans != 0; spans &= spans - 1) {
-            addressSpace.discardPages(spanAddress(region, Integer.numberOfTrailingZeros(spans)), SMALL_SPAN_BYTES);
+    private void discardFreeSpans(int regionIndex) {
+        regionsWithFreeSpansDiscarded.set(regionIndex);
+        disableHugePages(addressSpace.regionAddress(regionIndex));
+        for (int freeMask = freeSpanMaskByRegion[regionIndex]; freeMask != 0; freeMask &= freeMask - 1) {
+            addressSpace.returnPagesToOs(
+                    spanAddress(regionIndex, Integer.numberOfTrailingZeros(freeMask)), SMALL_SPAN_BYTES);
         }
     }
 
     /// Keeps the kernel from filling the discarded pages of the region at this address again.
-    void useSmallPages(long address) {
+    void disableHugePages(long address) {
         addressSpace.setHugePageAllowed(address, false);
     }
 
-    private void discardRegion(int region) {
-        addressSpace.discardPages(addressSpace.regionAddress(region), LARGE_SPAN_BYTES);
+    private void discardRegion(int regionIndex) {
+        addressSpace.returnPagesToOs(addressSpace.regionAddress(regionIndex), LARGE_SPAN_BYTES);
         reservedBytes -= LARGE_SPAN_BYTES;
-        discardedEmptyRegions.addLast(region);
+        nonResidentEmptyRegions.addLast(regionIndex);
     }
 
     /// The number of regions; they are numbered from 0.
@@ -193,31 +194,32 @@ final class Spans {
     /// The regions that are in use and not swapped.
     synchronized List<Integer> residentRegions() {
         return IntStream.range(0, regionCount)
-                .filter(region -> isInUse(region) && !Swap.PROCESS.hasFileAt(addressSpace.regionAddress(region)))
+                .filter(region ->
+                        isRegionInUse(region) && !Swap.PROCESS.isBackedBySwapFile(addressSpace.regionAddress(region)))
                 .boxed()
                 .toList();
     }
 
     /// The class of the blocks in the span at an index of a region, or [#NO_SIZE_CLASS].
-    synchronized int sizeClassOf(int region, int spanIndex) {
-        return spanSizeClasses[region * SPANS_PER_REGION + spanIndex] - 1;
+    synchronized int sizeClassOf(int regionIndex, int spanIndex) {
+        return spanSizeClasses[regionIndex * SPANS_PER_REGION + spanIndex] - 1;
     }
 
     /// Stops handing out spans of a region so that it can be emptied. Does nothing and returns false if none of its
     /// spans is in use.
-    synchronized boolean beginEvacuation(int region) {
-        if (!isInUse(region)) {
+    synchronized boolean beginEvacuation(int regionIndex) {
+        if (!isRegionInUse(regionIndex)) {
             return false;
         }
-        partlyUsedRegions.remove(region);
-        isRegionEvacuating[region] = true;
+        partlyUsedRegions.remove(regionIndex);
+        isRegionEvacuating[regionIndex] = true;
         return true;
     }
 
     /// Whether any span of a region has an owner.
-    synchronized boolean isInUse(int region) {
+    synchronized boolean isRegionInUse(int regionIndex) {
         for (int spanIndex = 0; spanIndex < SPANS_PER_REGION; spanIndex++) {
-            if (sizeClassOf(region, spanIndex) != NO_SIZE_CLASS) {
+            if (sizeClassOf(regionIndex, spanIndex) != NO_SIZE_CLASS) {
                 return true;
             }
         }
@@ -227,52 +229,52 @@ final class Spans {
     /// Makes a region hand out spans again, unless it has been emptied.
     ///
     /// @return whether it has been emptied
-    synchronized boolean endEvacuation(int region) {
-        if (!isRegionEvacuating[region]) {
+    synchronized boolean endEvacuation(int regionIndex) {
+        if (!isRegionEvacuating[regionIndex]) {
             return true;
         }
-        isRegionEvacuating[region] = false;
-        if (freeSpanMasks[region] != 0) {
-            partlyUsedRegions.addLast(region);
+        isRegionEvacuating[regionIndex] = false;
+        if (freeSpanMaskByRegion[regionIndex] != 0) {
+            partlyUsedRegions.addLast(regionIndex);
         }
         return false;
     }
 
     boolean isEvacuating(long address) {
-        int region = addressSpace.regionIndexOf(address);
-        var known = isRegionEvacuating;
-        return region < known.length && known[region];
+        int regionIndex = addressSpace.regionIndexOf(address);
+        var evacuatingFlags = isRegionEvacuating;
+        return regionIndex < evacuatingFlags.length && evacuatingFlags[regionIndex];
     }
 
-    long spanAddress(int region, int spanIndex) {
-        return addressSpace.regionAddress(region) + spanIndex * SMALL_SPAN_BYTES;
+    long spanAddress(int regionIndex, int spanIndex) {
+        return addressSpace.regionAddress(regionIndex) + spanIndex * SMALL_SPAN_BYTES;
     }
 
     private int takeEmptyRegion(boolean needsSwap) {
         if (!residentEmptyRegions.isEmpty()) {
             return residentEmptyRegions.removeLast();
         }
-        int region = takeDiscardedRegion();
+        int regionIndex = takeNonResidentRegion();
         if (needsSwap) {
-            Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(region), LARGE_SPAN_BYTES);
+            Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(regionIndex), LARGE_SPAN_BYTES);
         }
-        return region;
+        return regionIndex;
     }
 
-    private int takeDiscardedRegion() {
+    private int takeNonResidentRegion() {
         reservedBytes += LARGE_SPAN_BYTES;
-        return discardedEmptyRegions.isEmpty() ? newRegion() : discardedEmptyRegions.removeLast();
+        return nonResidentEmptyRegions.isEmpty() ? newRegion() : nonResidentEmptyRegions.removeLast();
     }
 
     private int newRegion() {
-        int region = addressSpace.regionIndexOf(addressSpace.allocateRegion());
-        if (region >= freeSpanMasks.length) {
-            int length = freeSpanMasks.length * 2;
-            freeSpanMasks = Arrays.copyOf(freeSpanMasks, length);
+        int regionIndex = addressSpace.regionIndexOf(addressSpace.allocateRegion());
+        if (regionIndex >= freeSpanMaskByRegion.length) {
+            int length = freeSpanMaskByRegion.length * 2;
+            freeSpanMaskByRegion = Arrays.copyOf(freeSpanMaskByRegion, length);
             spanSizeClasses = Arrays.copyOf(spanSizeClasses, length * SPANS_PER_REGION);
             isRegionEvacuating = Arrays.copyOf(isRegionEvacuating, length);
         }
-        regionCount = region + 1;
-        return region;
+        regionCount = regionIndex + 1;
+        return regionIndex;
     }
 }

@@ -38,16 +38,16 @@ public final class Swap {
     private static final long FREE_DISK_BYTES_MIN = 64 << 20;
 
     /// Half of the mappings that Linux allows by default (`vm.max_map_count`). The JVM needs some, too.
-    private static final int FILES_MAX = 32_000;
+    private static final int SWAP_FILES_MAX = 32_000;
 
     /// The kernel cannot free its objects for a file, nor the page tables, and they count towards the limit.
     private static final long KERNEL_OVERHEAD_BYTES_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES / 32;
 
     private static final long KERNEL_OVERHEAD_BYTES_PER_FILE = 2 << 10;
-    private static final long BYTES_TO_PAGE_TABLE_RATIO = AddressSpace.PAGE_BYTES / Long.BYTES;
+    private static final long MAPPED_BYTES_PER_PAGE_TABLE_BYTE = AddressSpace.PAGE_BYTES / Long.BYTES;
 
     /// The files of these count towards the memory limit.
-    private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
+    private static final Set<String> RAM_BACKED_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
 
     /// What swap must know about the node.
     ///
@@ -62,34 +62,35 @@ public final class Swap {
     private final AtomicLong swappedBytes = new AtomicLong();
 
     /// The files of [LazyPages], which are not a part of the allocator.
-    private final Set<Long> lazyPageAddresses = ConcurrentHashMap.newKeySet();
+    private final Set<Long> swappedLazyPageAddresses = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean hasWarnedOfSwappedData = new AtomicBoolean();
     private final AtomicBoolean hasWarnedOfSwappedBuffer = new AtomicBoolean();
     private volatile @Nullable Settings settings;
-    private volatile @Nullable Location cachedLocation;
-    private volatile boolean isLoading;
+    private volatile @Nullable Location cachedSwapLocation;
+    private volatile boolean isLoadingDataset;
     private volatile boolean hasMappingFailed;
     private volatile long swappedBytesAfterLoad;
 
     /// How large the allocator may become in this load. The measured size of the process is not enough, because it
     /// lacks the pages that are allocated now and filled later, such as the spare room of strings.
-    private volatile long unswappedBytesInLoadMax;
+    private volatile long residentBytesWhileLoadingMax;
 
     private Swap() {}
 
     /// Without this call, or without a memory limit, nothing is swapped.
-    public void enable(Settings next) {
-        settings = MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? next : null;
+    public void enable(Settings newSettings) {
+        settings = MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? newSettings : null;
         SwappedBuffer.setSwapFileMapper(this::tryMapBuffer);
     }
 
     /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
     public void setLoading(boolean loading) {
         var currentSettings = settings;
-        unswappedBytesInLoadMax = currentSettings == null ? 0 : unswappedBytes(currentSettings) + roomForLoadBytes();
+        residentBytesWhileLoadingMax =
+                currentSettings == null ? 0 : unswappedBytes(currentSettings) + bytesAvailableForLoading();
         hasMappingFailed = false;
-        isLoading = loading;
+        isLoadingDataset = loading;
         swappedBytesAfterLoad = swappedBytes();
     }
 
@@ -104,15 +105,15 @@ public final class Swap {
     }
 
     /// The memory that the files need besides the process: the kernel's objects, and the pages that are being written.
-    public long overheadBytes() {
-        return fileCount() == 0 ? 0 : kernelOverheadBytes() + MemoryCeiling.EMERGENCY_MARGIN_BYTES;
+    public long swapOverheadBytes() {
+        return swapFileCount() == 0 ? 0 : kernelOverheadBytes() + MemoryCeiling.EMERGENCY_MARGIN_BYTES;
     }
 
     /// Whether a load is running, and files can hold this many more bytes. Slow.
-    public boolean hasRoomForLoad(long bytes) {
+    public boolean canSwapWhileLoading(long bytes) {
         var currentSettings = settings;
         return currentSettings != null
-                && isLoading
+                && isLoadingDataset
                 && !hasMappingFailed
                 && hasDiskRoom(currentSettings.directory().get(), bytes);
     }
@@ -127,7 +128,7 @@ public final class Swap {
 
     /// Whether this much new memory of the allocator belongs into a file. The caller must not hold the monitor of
     /// [Spans], because measuring the process takes it.
-    public boolean isNeededFor(long bytes) {
+    public boolean isSwapNeededFor(long bytes) {
         var currentSettings = settings;
         if (currentSettings == null) {
             return false;
@@ -140,8 +141,8 @@ public final class Swap {
             return false;
         }
         // Unlike a buffer, data stays while the JVM grows. So a replica swaps from where a master refuses writes.
-        return isLoading
-                ? unswappedBytes > unswappedBytesInLoadMax || roomForLoadBytes() < bytes
+        return isLoadingDataset
+                ? unswappedBytes > residentBytesWhileLoadingMax || bytesAvailableForLoading() < bytes
                 : MemoryCeiling.PROCESS.isExhausted();
     }
 
@@ -156,9 +157,10 @@ public final class Swap {
     /// Moves pages into a file [if that is needed][#needsSwapOut(long)]. They keep their address and their content.
     /// Nobody may write to them meanwhile.
     void swapOutIfNeeded(long address, long bytes) {
-        long copy = !hasFileAt(address) && needsSwapOut(bytes) ? mapFileIfRoom(0, bytes) : SwapFile.MAP_FAILED;
-        if (copy != SwapFile.MAP_FAILED) {
-            SwapFile.movePagesToFile(address, copy, bytes);
+        long fileMappingAddress =
+                !isBackedBySwapFile(address) && needsSwapOut(bytes) ? mapFileIfRoom(0, bytes) : SwapFile.MAP_FAILED;
+        if (fileMappingAddress != SwapFile.MAP_FAILED) {
+            SwapFile.movePagesToFile(address, fileMappingAddress, bytes);
             registerSwapFile(address, bytes);
         }
     }
@@ -167,7 +169,7 @@ public final class Swap {
         return currentSettings.allocatorBytes().getAsLong() - swappedBytes();
     }
 
-    private static long roomForLoadBytes() {
+    private static long bytesAvailableForLoading() {
         return MemoryCeiling.PROCESS.roomBytes() - MemoryCeiling.PROCESS.bytes() / 16;
     }
 
@@ -195,60 +197,61 @@ public final class Swap {
         }
     }
 
-    /// Like [SwapFile#map], if the disk has room. The caller unmaps the file, which does not count as data.
+    /// Like [SwapFile#createAndMapFile], if the disk has room. The caller unmaps the file, which does not count as
+    /// data.
     long mapTemporaryFile(long address, long bytes) {
-        long mapped = mapFileIfRoom(address, bytes);
-        if (mapped != SwapFile.MAP_FAILED && !hasWarnedOfSwappedBuffer.getAndSet(true)) {
+        long mappedAddress = mapFileIfRoom(address, bytes);
+        if (mappedAddress != SwapFile.MAP_FAILED && !hasWarnedOfSwappedBuffer.getAndSet(true)) {
             LOG.warning("A large buffer does not fit into the memory limit. It is kept in a temporary file");
         }
-        return mapped;
+        return mappedAddress;
     }
 
     /// Replaces the unused pages of a [LazyPages] by a file, if a load has no room for them. Outside of a load, they
     /// count towards the ceiling like any other memory.
     void swapLazyPagesIfNeeded(long address) {
-        if (isLoading
-                && isNeededFor(LazyPages.CAPACITY_BYTES)
+        if (isLoadingDataset
+                && isSwapNeededFor(LazyPages.CAPACITY_BYTES)
                 && mapFileIfRoom(address, LazyPages.CAPACITY_BYTES) != SwapFile.MAP_FAILED) {
-            lazyPageAddresses.add(address);
+            swappedLazyPageAddresses.add(address);
         }
     }
 
     /// Whether a file of the allocator begins at this address.
-    boolean hasFileAt(long address) {
+    boolean isBackedBySwapFile(long address) {
         return swappedBytes.get() > 0 && swappedAddresses.contains(address);
     }
 
     /// Forgets the file at this address; returns false if there is none.
     boolean unregisterSwapFile(long address, long bytes) {
-        boolean isFile = hasFileAt(address) && swappedAddresses.remove(address);
-        swappedBytes.addAndGet(isFile ? -bytes : 0);
-        return isFile || (!lazyPageAddresses.isEmpty() && lazyPageAddresses.remove(address));
+        boolean wasSwapped = isBackedBySwapFile(address) && swappedAddresses.remove(address);
+        swappedBytes.addAndGet(wasSwapped ? -bytes : 0);
+        return wasSwapped || (!swappedLazyPageAddresses.isEmpty() && swappedLazyPageAddresses.remove(address));
     }
 
     private long mapFileIfRoom(long address, long bytes) {
         var currentSettings = settings;
         return currentSettings != null
                         && hasDiskRoom(currentSettings.directory().get(), bytes)
-                ? SwapFile.map(currentSettings.directory().get(), address, bytes)
+                ? SwapFile.createAndMapFile(currentSettings.directory().get(), address, bytes)
                 : SwapFile.MAP_FAILED;
     }
 
-    private int fileCount() {
-        return swappedAddresses.size() + lazyPageAddresses.size();
+    private int swapFileCount() {
+        return swappedAddresses.size() + swappedLazyPageAddresses.size();
     }
 
     private long kernelOverheadBytes() {
-        return fileCount() * KERNEL_OVERHEAD_BYTES_PER_FILE + swappedBytes() / BYTES_TO_PAGE_TABLE_RATIO;
+        return swapFileCount() * KERNEL_OVERHEAD_BYTES_PER_FILE + swappedBytes() / MAPPED_BYTES_PER_PAGE_TABLE_BYTE;
     }
 
     private boolean hasDiskRoom(Path directory, long bytes) {
-        long kernelBytes = kernelOverheadBytes() + bytes / BYTES_TO_PAGE_TABLE_RATIO;
+        long kernelBytes = kernelOverheadBytes() + bytes / MAPPED_BYTES_PER_PAGE_TABLE_BYTE;
         try {
             var store = fileStoreOf(directory);
-            return fileCount() < FILES_MAX
+            return swapFileCount() < SWAP_FILES_MAX
                     && kernelBytes <= KERNEL_OVERHEAD_BYTES_MAX
-                    && !MEMORY_FILE_SYSTEMS.contains(store.type())
+                    && !RAM_BACKED_FILE_SYSTEMS.contains(store.type())
                     && store.getUsableSpace() >= bytes + FREE_DISK_BYTES_MIN
                     && Files.isWritable(directory);
         } catch (IOException e) {
@@ -258,11 +261,11 @@ public final class Swap {
 
     /// Finding the file system takes much longer than a replayed command, each of which may ask for room.
     private FileStore fileStoreOf(Path directory) throws IOException {
-        var known = cachedLocation;
-        if (known == null || !known.directory().equals(directory)) {
-            known = new Location(directory, Files.getFileStore(directory));
-            cachedLocation = known;
+        var location = cachedSwapLocation;
+        if (location == null || !location.directory().equals(directory)) {
+            location = new Location(directory, Files.getFileStore(directory));
+            cachedSwapLocation = location;
         }
-        return known.fileStore();
+        return location.fileStore();
     }
 }

@@ -37,18 +37,19 @@ final class SwapFile {
     ///
     /// @param address the pages to replace; 0 for new addresses
     /// @return the address, or [#MAP_FAILED]
-    static long map(Path directory, long address, long bytes) {
+    static long createAndMapFile(Path directory, long address, long bytes) {
         try (var arena = Arena.ofConfined()) {
-            var name = arena.allocateFrom(directory.resolve("temp-swap-XXXXXX").toString());
-            int descriptor = (int) MKSTEMP.invokeExact(name);
+            var pathTemplate =
+                    arena.allocateFrom(directory.resolve("temp-swap-XXXXXX").toString());
+            int descriptor = (int) MKSTEMP.invokeExact(pathTemplate);
             if (descriptor < 0) {
                 return MAP_FAILED;
             }
-            UNLINK.invokeExact(name);
-            int error = (int) FALLOCATE.invokeExact(descriptor, 0L, bytes);
-            long mapped = error == 0 ? AddressSpace.mapFile(descriptor, address, bytes) : MAP_FAILED;
+            UNLINK.invokeExact(pathTemplate);
+            int errno = (int) FALLOCATE.invokeExact(descriptor, 0L, bytes);
+            long mappedAddress = errno == 0 ? AddressSpace.mapFile(descriptor, address, bytes) : MAP_FAILED;
             CLOSE.invokeExact(descriptor);
-            return mapped;
+            return mappedAddress;
         } catch (Throwable e) {
             throw new AssertionError("swap file", e);
         }
@@ -56,21 +57,21 @@ final class SwapFile {
 
     /// Copies pages into a mapped file, and moves that mapping to their address. It takes one region at a time, so
     /// that the copy needs little memory.
-    static void movePagesToFile(long address, long fileAddress, long bytes) {
-        for (long at = 0; at < bytes; at += AddressSpace.REGION_BYTES) {
-            long stepBytes = Math.min(AddressSpace.REGION_BYTES, bytes - at);
-            MemorySegment.ofAddress(fileAddress + at)
+    static void movePagesToFile(long address, long fileMappingAddress, long bytes) {
+        for (long offset = 0; offset < bytes; offset += AddressSpace.REGION_BYTES) {
+            long stepBytes = Math.min(AddressSpace.REGION_BYTES, bytes - offset);
+            MemorySegment.ofAddress(fileMappingAddress + offset)
                     .reinterpret(stepBytes)
-                    .copyFrom(MemorySegment.ofAddress(address + at).reinterpret(stepBytes));
-            if (remap(fileAddress + at, address + at, stepBytes) == MAP_FAILED) {
+                    .copyFrom(MemorySegment.ofAddress(address + offset).reinterpret(stepBytes));
+            if (remap(fileMappingAddress + offset, address + offset, stepBytes) == MAP_FAILED) {
                 OutOfMemoryExit.endProcess(stepBytes);
             }
         }
     }
 
-    private static long remap(long from, long to, long bytes) {
+    private static long remap(long oldAddress, long newAddress, long bytes) {
         try {
-            return (long) MREMAP.invokeExact(from, bytes, bytes, MREMAP_MAYMOVE_FIXED, to);
+            return (long) MREMAP.invokeExact(oldAddress, bytes, bytes, MREMAP_MAYMOVE_FIXED, newAddress);
         } catch (Throwable e) {
             throw new AssertionError("mremap", e);
         }

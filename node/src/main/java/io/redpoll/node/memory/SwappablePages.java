@@ -15,19 +15,20 @@ public final class SwappablePages {
             return arena.allocate(bytes, Long.BYTES).address();
         }
         long address = reserveAddresses(bytes);
-        populate(address, bytes);
+        prefaultOrBackWithFile(address, bytes);
         return MemorySegment.ofAddress(address)
                 .reinterpret(bytes, arena, _ -> unmap(address, bytes))
                 .address();
     }
 
-    /// Returns addresses that take no memory yet. Call [#populate(long, long)] before the first write.
+    /// Returns addresses that take no memory yet. Call [#prefaultOrBackWithFile(long, long)] before the first
+    /// write.
     public static long reserveAddresses(long bytes) {
-        return AddressSpace.mapStandalonePages(bytes);
+        return AddressSpace.mapPagesOutsideSlab(bytes);
     }
 
     /// Takes about as long as filling the memory. Other threads may read it meanwhile.
-    public static void populate(long address, long bytes) {
+    public static void prefaultOrBackWithFile(long address, long bytes) {
         if (!ResidentPages.tryPopulate(address, bytes)) {
             Swap.PROCESS.mapTemporaryFile(address, bytes);
         }

@@ -8,94 +8,94 @@ import org.jspecify.annotations.Nullable;
 /// other threads may read slightly old values.
 public final class CommandCounters {
     /// A thread gets its own histogram only for its first few frequent commands, because each takes 24 KB.
-    private static final int HISTOGRAMS_MAX = 32;
+    private static final int OWN_HISTOGRAMS_MAX = 32;
 
     private static final int CALLS_FOR_OWN_HISTOGRAM_MIN = 4_096;
 
     /// Adds a duration to the histogram that all threads share for a command.
     @FunctionalInterface
     interface SharedLatencies {
-        void add(int command, long ns);
+        void add(int commandId, long durationNs);
     }
 
     private final SharedLatencies sharedLatencies;
-    private long[] calls = new long[0];
-    private long[] durationsNs = new long[0];
-    private long[] rejectedCalls = new long[0];
-    private long[] failedCalls = new long[0];
-    private @Nullable LatencyHistogram[] latencies = new LatencyHistogram[0];
-    private int histogramCount;
+    private long[] callsByCommandId = new long[0];
+    private long[] totalNsByCommandId = new long[0];
+    private long[] rejectedCallsByCommandId = new long[0];
+    private long[] failedCallsByCommandId = new long[0];
+    private @Nullable LatencyHistogram[] histogramsByCommandId = new LatencyHistogram[0];
+    private int ownHistogramCount;
 
     /// Written after the arrays have grown, so that other threads see all of them.
-    private volatile int commandCount;
+    private volatile int commandTableSize;
 
     CommandCounters(SharedLatencies sharedLatencies) {
         this.sharedLatencies = sharedLatencies;
     }
 
     /// Makes room for commands with ids below a number.
-    public void resize(int newCommandCount) {
-        calls = Arrays.copyOf(calls, newCommandCount);
-        durationsNs = Arrays.copyOf(durationsNs, newCommandCount);
-        rejectedCalls = Arrays.copyOf(rejectedCalls, newCommandCount);
-        failedCalls = Arrays.copyOf(failedCalls, newCommandCount);
-        latencies = Arrays.copyOf(latencies, newCommandCount);
-        commandCount = newCommandCount;
+    public void resize(int newTableSize) {
+        callsByCommandId = Arrays.copyOf(callsByCommandId, newTableSize);
+        totalNsByCommandId = Arrays.copyOf(totalNsByCommandId, newTableSize);
+        rejectedCallsByCommandId = Arrays.copyOf(rejectedCallsByCommandId, newTableSize);
+        failedCallsByCommandId = Arrays.copyOf(failedCallsByCommandId, newTableSize);
+        histogramsByCommandId = Arrays.copyOf(histogramsByCommandId, newTableSize);
+        commandTableSize = newTableSize;
     }
 
     /// Counts a call that was run, with its duration.
     ///
     /// @param tracksLatency whether to add the time to the histogram, too
-    public void recordCall(int command, long tookNs, boolean tracksLatency) {
-        calls[command]++;
-        durationsNs[command] += tookNs;
+    public void recordCall(int commandId, long tookNs, boolean tracksLatency) {
+        callsByCommandId[commandId]++;
+        totalNsByCommandId[commandId] += tookNs;
         if (tracksLatency) {
-            recordLatency(command, tookNs);
+            recordLatency(commandId, tookNs);
         }
     }
 
     /// Adds time to a command without counting a call; used for calls that block or move to another thread.
-    public void recordDurationOnly(int command, long tookNs, boolean tracksLatency) {
-        durationsNs[command] += tookNs;
+    public void recordDurationOnly(int commandId, long tookNs, boolean tracksLatency) {
+        totalNsByCommandId[commandId] += tookNs;
         if (tracksLatency) {
-            recordLatency(command, tookNs);
+            recordLatency(commandId, tookNs);
         }
     }
 
-    private void recordLatency(int command, long tookNs) {
-        var histogram = latencies[command];
+    private void recordLatency(int commandId, long tookNs) {
+        var histogram = histogramsByCommandId[commandId];
         if (histogram != null) {
             histogram.add(tookNs, 1);
             return;
         }
-        sharedLatencies.add(command, tookNs);
-        if (calls[command] >= CALLS_FOR_OWN_HISTOGRAM_MIN && histogramCount < HISTOGRAMS_MAX) {
-            latencies[command] = LatencyHistogram.tryAllocateOffHeap();
-            histogramCount += latencies[command] == null ? 0 : 1;
+        sharedLatencies.add(commandId, tookNs);
+        if (callsByCommandId[commandId] >= CALLS_FOR_OWN_HISTOGRAM_MIN && ownHistogramCount < OWN_HISTOGRAMS_MAX) {
+            histogramsByCommandId[commandId] = LatencyHistogram.tryAllocateOffHeap();
+            ownHistogramCount += histogramsByCommandId[commandId] == null ? 0 : 1;
         }
     }
 
     /// Microseconds that all calls took.
     public long totalDurationUs() {
-        return LongStream.of(durationsNs).sum() / 1000;
+        return LongStream.of(totalNsByCommandId).sum() / 1000;
     }
 
     /// Counts a call that was refused before it ran.
-    public void countRejectedCall(int command) {
-        rejectedCalls[command]++;
+    public void countRejectedCall(int commandId) {
+        rejectedCallsByCommandId[commandId]++;
     }
 
     /// Counts a call that ran and replied with an error.
-    public void countFailedCall(int command) {
-        failedCalls[command]++;
+    public void countFailedCall(int commandId) {
+        failedCallsByCommandId[commandId]++;
     }
 
     void clear() {
-        Arrays.fill(calls, 0);
-        Arrays.fill(durationsNs, 0);
-        Arrays.fill(rejectedCalls, 0);
-        Arrays.fill(failedCalls, 0);
-        for (var histogram : latencies) {
+        Arrays.fill(callsByCommandId, 0);
+        Arrays.fill(totalNsByCommandId, 0);
+        Arrays.fill(rejectedCallsByCommandId, 0);
+        Arrays.fill(failedCallsByCommandId, 0);
+        for (var histogram : histogramsByCommandId) {
             if (histogram != null) {
                 histogram.clear(); // the memory of a dropped one would wait for a garbage collection
             }
@@ -113,19 +113,19 @@ public final class CommandCounters {
             return calls == 0 && rejectedCalls == 0 && failedCalls == 0;
         }
 
-        Sum plus(CommandCounters counters, int command) {
-            return command >= counters.commandCount
+        Sum plus(CommandCounters counters, int commandId) {
+            return commandId >= counters.commandTableSize
                     ? this
                     : new Sum(
-                            calls + counters.calls[command],
-                            totalNs + counters.durationsNs[command],
-                            rejectedCalls + counters.rejectedCalls[command],
-                            failedCalls + counters.failedCalls[command]);
+                            calls + counters.callsByCommandId[commandId],
+                            totalNs + counters.totalNsByCommandId[commandId],
+                            rejectedCalls + counters.rejectedCallsByCommandId[commandId],
+                            failedCalls + counters.failedCallsByCommandId[commandId]);
         }
     }
 
     @Nullable
-    LatencyHistogram histogramOf(int command) {
-        return command < commandCount ? latencies[command] : null;
+    LatencyHistogram histogramOf(int commandId) {
+        return commandId < commandTableSize ? histogramsByCommandId[commandId] : null;
     }
 }

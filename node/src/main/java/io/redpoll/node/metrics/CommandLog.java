@@ -24,7 +24,7 @@ public final class CommandLog {
     /// The heap memory of an argument, in addition to its bytes.
     private static final int ARGUMENT_OVERHEAD_BYTES = 24;
 
-    private final RecentEntries<Entry> entries = new RecentEntries<>(CommandLog::textBytes);
+    private final RecentEntries<Entry> entries = new RecentEntries<>(CommandLog::entryHeapBytes);
     private long nextId;
 
     /// Adds a command at the front, and removes the oldest ones if there are more than `entriesMax`.
@@ -40,7 +40,7 @@ public final class CommandLog {
                 entriesMax);
     }
 
-    private static long textBytes(Entry entry) {
+    private static long entryHeapBytes(Entry entry) {
         long bytes = (long) entry.clientAddress.length() + entry.clientName.length();
         for (var argument : entry.arguments) {
             bytes += ARGUMENT_OVERHEAD_BYTES + argument.length;
@@ -49,8 +49,8 @@ public final class CommandLog {
     }
 
     /// The newest `entriesMax` entries at most, newest first.
-    public synchronized List<Entry> latest(long entriesMax) {
-        return entries.latest(entriesMax);
+    public synchronized List<Entry> latestEntries(long entriesMax) {
+        return entries.latestEntries(entriesMax);
     }
 
     public synchronized int size() {

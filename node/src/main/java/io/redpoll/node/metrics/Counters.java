@@ -16,10 +16,10 @@ public final class Counters {
     public final LongAdder expiredKeys = new LongAdder();
 
     /// Expired fields of hashes that were removed.
-    public final LongAdder expiredSubkeys = new LongAdder();
+    public final LongAdder expiredHashFields = new LongAdder();
 
     /// Nanoseconds spent on finding and removing expired keys and fields.
-    public final LongAdder expiryDurationNs = new LongAdder();
+    public final LongAdder expiryCycleTotalNs = new LongAdder();
 
     /// Keys removed to stay below `maxmemory`.
     public final LongAdder evictedKeys = new LongAdder();
@@ -34,31 +34,31 @@ public final class Counters {
     private static final int ERROR_CODE_LENGTH_MAX = 64;
 
     /// Once the limit is reached, errors with new codes are counted under this name, as in Valkey.
-    private static final String OTHER_ERRORS_CODE = "ERRORSTATS_OVERFLOW";
+    private static final String OVERFLOW_ERROR_CODE = "ERRORSTATS_OVERFLOW";
 
     private final List<LoopCounters> loopCounters = new CopyOnWriteArrayList<>();
-    private final Map<String, LongAdder> errorsByCode = new ConcurrentSkipListMap<>();
+    private final Map<String, LongAdder> errorCountsByCode = new ConcurrentSkipListMap<>();
 
     /// The durations for which a thread has no histogram, by the command's id. Each histogram is its own lock.
-    private final Map<Integer, LatencyHistogram> sharedLatencies = new ConcurrentHashMap<>();
+    private final Map<Integer, LatencyHistogram> sharedHistogramsByCommandId = new ConcurrentHashMap<>();
 
     private final List<Runnable> resetListeners = new CopyOnWriteArrayList<>();
-    private final AtomicInteger resetGeneration = new AtomicInteger();
+    private final AtomicInteger statsResetCount = new AtomicInteger();
     private volatile boolean isSlotCountingEnabled;
     private volatile long slotCountingSinceNs = System.nanoTime();
 
     /// Creates the counters of one more thread.
     public LoopCounters newLoopCounters() {
-        var loop = new LoopCounters(this);
-        loopCounters.add(loop);
-        return loop;
+        var newCounters = new LoopCounters(this);
+        loopCounters.add(newCounters);
+        return newCounters;
     }
 
     /// Counts an error reply.
     ///
     /// @param code its first word
     public void countErrorReply(String code) {
-        var count = errorsByCode.get(code);
+        var count = errorCountsByCode.get(code);
         if (count == null) {
             count = errorCounterFor(truncateErrorCode(code));
         }
@@ -67,54 +67,54 @@ public final class Counters {
 
     /// Keeps whole characters, because halves of surrogate pairs would give different metrics the same label.
     private static String truncateErrorCode(String code) {
-        var start = code.codePoints().limit(ERROR_CODE_LENGTH_MAX).toArray();
-        return new String(start, 0, start.length);
+        var firstCodePoints = code.codePoints().limit(ERROR_CODE_LENGTH_MAX).toArray();
+        return new String(firstCodePoints, 0, firstCodePoints.length);
     }
 
     private synchronized LongAdder errorCounterFor(String code) {
-        boolean isFull = errorsByCode.size() >= ERROR_CODES_MAX - 1 && !errorsByCode.containsKey(code);
-        return errorsByCode.computeIfAbsent(isFull ? OTHER_ERRORS_CODE : code, none -> new LongAdder());
+        boolean isFull = errorCountsByCode.size() >= ERROR_CODES_MAX - 1 && !errorCountsByCode.containsKey(code);
+        return errorCountsByCode.computeIfAbsent(isFull ? OVERFLOW_ERROR_CODE : code, newCode -> new LongAdder());
     }
 
     /// Error replies of any kind.
     public long totalErrorCount() {
-        return errorsByCode.values().stream().mapToLong(LongAdder::sum).sum();
+        return errorCountsByCode.values().stream().mapToLong(LongAdder::sum).sum();
     }
 
     /// The number of error replies for each error code (the reply's first word), sorted by code.
-    public Map<String, LongAdder> errorsByCode() {
-        return Collections.unmodifiableMap(errorsByCode);
+    public Map<String, LongAdder> errorCountsByCode() {
+        return Collections.unmodifiableMap(errorCountsByCode);
     }
 
     /// The sum of one counter over all threads.
-    public long sumOverLoops(ToLongFunction<LoopCounters> count) {
-        int generation = resetGeneration();
+    public long sumOverEventLoops(ToLongFunction<LoopCounters> counterGetter) {
+        int generation = statsResetCount();
         return loopCounters.stream()
-                .filter(loop -> loop.hasResetGeneration(generation))
-                .mapToLong(count)
+                .filter(loop -> loop.isCurrentForResetCount(generation))
+                .mapToLong(counterGetter)
                 .sum();
     }
 
     /// The counters of one command, summed over all threads.
     ///
-    /// @param command the command's id
-    public CommandCounters.Sum sumForCommand(int command) {
-        int generation = resetGeneration();
+    /// @param commandId the command's id
+    public CommandCounters.Sum sumForCommand(int commandId) {
+        int generation = statsResetCount();
         var sum = CommandCounters.Sum.NONE;
         for (var loop : loopCounters) {
-            if (loop.hasResetGeneration(generation)) {
-                sum = sum.plus(loop.commandCounters, command);
+            if (loop.isCurrentForResetCount(generation)) {
+                sum = sum.plus(loop.commandCounters, commandId);
             }
         }
         return sum;
     }
 
     /// Starts or stops counting the cost of commands for each slot.
-    public synchronized void setSlotCounting(boolean wanted) {
-        if (wanted && !isSlotCountingEnabled) {
+    public synchronized void setSlotCounting(boolean isEnabled) {
+        if (isEnabled && !isSlotCountingEnabled) {
             slotCountingSinceNs = System.nanoTime();
         }
-        isSlotCountingEnabled = wanted;
+        isSlotCountingEnabled = isEnabled;
     }
 
     /// Whether the cost of commands is counted for each slot.
@@ -129,37 +129,39 @@ public final class Counters {
 
     /// The cost of commands for each slot, summed over all threads.
     public SlotCounters sumSlotCounters() {
-        int generation = resetGeneration();
+        int generation = statsResetCount();
         var sum = new SlotCounters();
         loopCounters.stream()
-                .filter(loop -> loop.hasResetGeneration(generation))
+                .filter(loop -> loop.isCurrentForResetCount(generation))
                 .forEach(loop -> loop.addSlotCountersTo(sum));
         return sum;
     }
 
-    void addSharedLatency(int command, long ns) {
-        var histogram = sharedLatencies.computeIfAbsent(command, _ -> LatencyHistogram.tryAllocateOffHeap());
+    void addSharedLatency(int commandId, long durationNs) {
+        var histogram =
+                sharedHistogramsByCommandId.computeIfAbsent(commandId, _ -> LatencyHistogram.tryAllocateOffHeap());
         if (histogram == null) {
             return;
         }
         synchronized (histogram) {
-            histogram.add(ns, 1);
+            histogram.add(durationNs, 1);
         }
     }
 
-    /// Adds one command's latency histograms from all event loops to `to`.
+    /// Adds one command's latency histograms from all event loops to `mergedHistogram`.
     ///
-    /// @param command the command's id
-    public void collectLatencies(int command, LatencyHistogram to) {
-        var shared = sharedLatencies.get(command);
+    /// @param commandId the command's id
+    public void collectLatencies(int commandId, LatencyHistogram mergedHistogram) {
+        var shared = sharedHistogramsByCommandId.get(commandId);
         if (shared != null) {
-            to.addAll(shared);
+            mergedHistogram.addAll(shared);
         }
-        int generation = resetGeneration();
+        int generation = statsResetCount();
         for (var loop : loopCounters) {
-            var part = loop.hasResetGeneration(generation) ? loop.commandCounters.histogramOf(command) : null;
-            if (part != null) {
-                to.addAll(part);
+            var loopHistogram =
+                    loop.isCurrentForResetCount(generation) ? loop.commandCounters.histogramOf(commandId) : null;
+            if (loopHistogram != null) {
+                mergedHistogram.addAll(loopHistogram);
             }
         }
     }
@@ -171,15 +173,15 @@ public final class Counters {
 
     /// Sets all counters to 0.
     public void reset() {
-        resetGeneration.incrementAndGet();
+        statsResetCount.incrementAndGet();
         slotCountingSinceNs = System.nanoTime();
         expiredKeys.reset();
-        expiredSubkeys.reset();
-        expiryDurationNs.reset();
+        expiredHashFields.reset();
+        expiryCycleTotalNs.reset();
         evictedKeys.reset();
         evictedScripts.reset();
-        errorsByCode.clear();
-        for (var histogram : sharedLatencies.values()) {
+        errorCountsByCode.clear();
+        for (var histogram : sharedHistogramsByCommandId.values()) {
             synchronized (histogram) {
                 histogram.clear();
             }
@@ -187,7 +189,7 @@ public final class Counters {
         resetListeners.forEach(Runnable::run);
     }
 
-    int resetGeneration() {
-        return resetGeneration.get();
+    int statsResetCount() {
+        return statsResetCount.get();
     }
 }

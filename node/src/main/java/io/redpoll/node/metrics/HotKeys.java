@@ -19,32 +19,32 @@ public final class HotKeys {
     /// @param topKeyCount the length of each ranking, at least one
     /// @param durationSeconds the duration after which the search ends by itself; 0 for never
     /// @param sampleRatio the sampling ratio: one in this many commands is measured
-    /// @param slots only keys in these slots count; null for all slots
+    /// @param selectedSlots only keys in these slots count; null for all slots
     public record Search(
             boolean ranksByTime,
             boolean ranksByBytes,
             int topKeyCount,
             long durationSeconds,
             long sampleRatio,
-            @Nullable BitSet slots) {}
+            @Nullable BitSet selectedSlots) {}
 
     /// The results of a search.
     ///
-    /// @param isOver whether the search has ended
+    /// @param hasEnded whether the search has ended
     /// @param totalCost the cost of all commands
     /// @param selectedSlotsCost the cost of all commands on keys in the selected slots
-    /// @param sampledCost the cost of the sampled commands on keys in the selected slots
+    /// @param sampledCommandsCost the cost of the sampled commands on keys in the selected slots
     /// @param cpuTime the CPU time of the whole process
     /// @param topKeysByTime keys and nanoseconds, the largest first; empty if keys are not ranked by time
     /// @param topKeysByBytes keys and bytes, the largest first; empty if keys are not ranked by bytes
     public record Found(
             Search search,
-            boolean isOver,
+            boolean hasEnded,
             long startedAtMs,
             long durationMs,
             Cost totalCost,
             Cost selectedSlotsCost,
-            Cost sampledCost,
+            Cost sampledCommandsCost,
             ProcessorTime cpuTime,
             List<Ranked> topKeysByTime,
             List<Ranked> topKeysByBytes) {}
@@ -56,8 +56,8 @@ public final class HotKeys {
     public record Cost(long durationNs, long networkBytes) {
         static final Cost NONE = new Cost(0, 0);
 
-        Cost plus(long moreNs, long moreBytes) {
-            return new Cost(durationNs + moreNs, networkBytes + moreBytes);
+        Cost plus(long addedNs, long addedBytes) {
+            return new Cost(durationNs + addedNs, networkBytes + addedBytes);
         }
     }
 
@@ -66,15 +66,15 @@ public final class HotKeys {
         /// Must not be changed.
         public final byte[] key;
 
-        public final long cost;
+        public final long totalNsOrBytes;
 
-        Ranked(byte[] key, long cost) {
+        Ranked(byte[] key, long totalNsOrBytes) {
             this.key = key;
-            this.cost = cost;
+            this.totalNsOrBytes = totalNsOrBytes;
         }
     }
 
-    private final Search search;
+    private final Search searchOptions;
     private final long startedAtMs;
     private final long startedAtNs;
     private final ProcessorTime cpuTimeAtStart;
@@ -82,19 +82,19 @@ public final class HotKeys {
     private final @Nullable TopKeys topKeysByBytes;
     private Cost totalCost = Cost.NONE;
     private Cost selectedSlotsCost = Cost.NONE;
-    private Cost sampledCost = Cost.NONE;
+    private Cost sampledCommandsCost = Cost.NONE;
     private @Nullable ProcessorTime cpuTimeAtEnd;
     private long endedAtNs;
-    private volatile boolean isOver;
+    private volatile boolean hasEnded;
 
     /// Starts the search.
-    public HotKeys(Search search, long nowMs) {
-        this.search = search;
+    public HotKeys(Search searchOptions, long nowMs) {
+        this.searchOptions = searchOptions;
         this.startedAtMs = nowMs;
         this.startedAtNs = System.nanoTime();
         this.cpuTimeAtStart = readCpuTimeOrZero();
-        this.topKeysByTime = search.ranksByTime() ? new TopKeys(search.topKeyCount()) : null;
-        this.topKeysByBytes = search.ranksByBytes() ? new TopKeys(search.topKeyCount()) : null;
+        this.topKeysByTime = searchOptions.ranksByTime() ? new TopKeys(searchOptions.topKeyCount()) : null;
+        this.topKeysByBytes = searchOptions.ranksByBytes() ? new TopKeys(searchOptions.topKeyCount()) : null;
     }
 
     private static ProcessorTime readCpuTimeOrZero() {
@@ -109,12 +109,12 @@ public final class HotKeys {
     ///
     /// @param nowNs the value of `System.nanoTime()`
     public boolean isRunning(long nowNs) {
-        if (!isOver
-                && search.durationSeconds() > 0
-                && nowNs - startedAtNs >= TimeUnit.SECONDS.toNanos(search.durationSeconds())) {
-            stopSearch(startedAtNs + TimeUnit.SECONDS.toNanos(search.durationSeconds()));
+        if (!hasEnded
+                && searchOptions.durationSeconds() > 0
+                && nowNs - startedAtNs >= TimeUnit.SECONDS.toNanos(searchOptions.durationSeconds())) {
+            stopSearch(startedAtNs + TimeUnit.SECONDS.toNanos(searchOptions.durationSeconds()));
         }
-        return !isOver;
+        return !hasEnded;
     }
 
     /// Stops the search; its results stay.
@@ -123,10 +123,10 @@ public final class HotKeys {
     }
 
     private synchronized void stopSearch(long nowNs) {
-        if (!isOver) {
+        if (!hasEnded) {
             endedAtNs = nowNs;
             cpuTimeAtEnd = readCpuTimeOrZero();
-            isOver = true;
+            hasEnded = true;
         }
     }
 
@@ -141,52 +141,54 @@ public final class HotKeys {
     }
 
     /// Called after each command.
-    public synchronized void recordCommand(long tookNs, long bytes) {
-        totalCost = totalCost.plus(tookNs, bytes);
+    public synchronized void recordCommand(long tookNs, long networkBytes) {
+        totalCost = totalCost.plus(tookNs, networkBytes);
     }
 
     /// Called after a command on keys. The command's cost is divided equally among the keys.
     ///
-    /// @param keys returns each of the command's `count` keys
-    public synchronized void recordKeyCommand(long tookNs, long bytes, IntFunction<Slice> keys, int count) {
-        if (isOver || count == 0 || !isInSelectedSlots(keys.apply(0))) {
+    /// @param keyAtIndex returns each of the command's `keyCount` keys
+    public synchronized void recordKeyCommand(
+            long tookNs, long networkBytes, IntFunction<Slice> keyAtIndex, int keyCount) {
+        if (hasEnded || keyCount == 0 || !isInSelectedSlots(keyAtIndex.apply(0))) {
             return;
         }
-        selectedSlotsCost = selectedSlotsCost.plus(tookNs, bytes);
-        if (search.sampleRatio() > 1 && ThreadLocalRandom.current().nextLong(search.sampleRatio()) != 0) {
+        selectedSlotsCost = selectedSlotsCost.plus(tookNs, networkBytes);
+        if (searchOptions.sampleRatio() > 1 && ThreadLocalRandom.current().nextLong(searchOptions.sampleRatio()) != 0) {
             return;
         }
-        sampledCost = sampledCost.plus(tookNs, bytes);
-        for (int i = 0; i < count; i++) {
+        sampledCommandsCost = sampledCommandsCost.plus(tookNs, networkBytes);
+        for (int i = 0; i < keyCount; i++) {
             if (topKeysByTime != null) {
-                topKeysByTime.add(keys.apply(i), tookNs / count);
+                topKeysByTime.add(keyAtIndex.apply(i), tookNs / keyCount);
             }
             if (topKeysByBytes != null) {
-                topKeysByBytes.add(keys.apply(i), bytes / count);
+                topKeysByBytes.add(keyAtIndex.apply(i), networkBytes / keyCount);
             }
         }
     }
 
     private boolean isInSelectedSlots(Slice key) {
-        var slots = search.slots();
+        var slots = searchOptions.selectedSlots();
         return slots == null || slots.get(key.slot());
     }
 
     /// The results so far.
     public synchronized Found results() {
         boolean hasEnded = !isRunning(System.nanoTime());
-        var after = cpuTimeAtEnd == null ? readCpuTimeOrZero() : cpuTimeAtEnd;
+        var latestCpuTime = cpuTimeAtEnd == null ? readCpuTimeOrZero() : cpuTimeAtEnd;
         long tookNs = (hasEnded ? endedAtNs : System.nanoTime()) - startedAtNs;
         return new Found(
-                search,
+                searchOptions,
                 hasEnded,
                 startedAtMs,
                 TimeUnit.NANOSECONDS.toMillis(tookNs),
                 totalCost,
                 selectedSlotsCost,
-                sampledCost,
+                sampledCommandsCost,
                 new ProcessorTime(
-                        after.userMs() - cpuTimeAtStart.userMs(), after.systemMs() - cpuTimeAtStart.systemMs()),
+                        latestCpuTime.userMs() - cpuTimeAtStart.userMs(),
+                        latestCpuTime.systemMs() - cpuTimeAtStart.systemMs()),
                 rankingOf(topKeysByTime),
                 rankingOf(topKeysByBytes));
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Events that took longer than `latency-monitor-threshold`. Each kind of event keeps its last 160 samples; a sample is
 /// the longest event within one second. Safe for any thread.
 public final class LatencyEvents {
-    private static final int SAMPLES_MAX = 160;
+    private static final int SAMPLES_PER_EVENT_MAX = 160;
 
     private final Clock clock;
     private final Map<String, Series> seriesByEvent = new LinkedHashMap<>();
@@ -32,15 +32,15 @@ public final class LatencyEvents {
     /// Records an event if it took long enough.
     ///
     /// @param event the event's name as in Redis: `command`, `expire-cycle`…
-    public void recordIfSlow(String event, long ns) {
-        long threshold = thresholdMs;
-        if (threshold > 0 && ns >= threshold * 1_000_000) {
-            addSample(event, ns / 1_000_000);
+    public void recordIfSlow(String event, long durationNs) {
+        long currentThresholdMs = thresholdMs;
+        if (currentThresholdMs > 0 && durationNs >= currentThresholdMs * 1_000_000) {
+            addSample(event, durationNs / 1_000_000);
         }
     }
 
-    private synchronized void addSample(String event, long ms) {
-        seriesByEvent.computeIfAbsent(event, Series::new).add(clock.nowMs() / 1000, ms);
+    private synchronized void addSample(String event, long durationMs) {
+        seriesByEvent.computeIfAbsent(event, Series::new).add(clock.nowMs() / 1000, durationMs);
     }
 
     /// All kinds of events so far, with copies of their samples.
@@ -50,9 +50,9 @@ public final class LatencyEvents {
 
     /// Finds one kind of event by its name, ignoring case; null if no such event was recorded.
     public synchronized @Nullable Series findSeries(String event) {
-        for (var one : seriesByEvent.values()) {
-            if (one.event.equalsIgnoreCase(event)) {
-                return one.copy();
+        for (var series : seriesByEvent.values()) {
+            if (series.eventName.equalsIgnoreCase(event)) {
+                return series.copy();
             }
         }
         return null;
@@ -61,7 +61,7 @@ public final class LatencyEvents {
     /// Removes the events of all kinds.
     ///
     /// @return the number of kinds
-    public synchronized int clear() {
+    public synchronized int clearAllSeries() {
         int count = seriesByEvent.size();
         seriesByEvent.clear();
         return count;
@@ -70,7 +70,7 @@ public final class LatencyEvents {
     /// Removes the events of one kind; the case of the name is ignored.
     ///
     /// @return the number of kinds that were removed
-    public synchronized int clear(String event) {
+    public synchronized int clearSeries(String event) {
         return seriesByEvent.keySet().removeIf(name -> name.equals(Ascii.toLowerCase(event))) ? 1 : 0;
     }
 
@@ -79,35 +79,37 @@ public final class LatencyEvents {
 
     /// The samples of one kind of event, the oldest first.
     public static final class Series {
-        private final String event;
+        private final String eventName;
         private final List<Sample> samples = new ArrayList<>();
-        private long maxMs;
+        private long allTimeMaxMs;
 
-        Series(String event) {
-            this.event = event;
+        Series(String eventName) {
+            this.eventName = eventName;
         }
 
-        private void add(long seconds, long ms) {
-            maxMs = Math.max(maxMs, ms);
-            if (!samples.isEmpty() && samples.getLast().timestampSeconds == seconds) {
-                samples.set(samples.size() - 1, new Sample(seconds, Math.max(ms, samples.getLast().durationMs)));
+        private void add(long timestampSeconds, long durationMs) {
+            allTimeMaxMs = Math.max(allTimeMaxMs, durationMs);
+            if (!samples.isEmpty() && samples.getLast().timestampSeconds == timestampSeconds) {
+                samples.set(
+                        samples.size() - 1,
+                        new Sample(timestampSeconds, Math.max(durationMs, samples.getLast().durationMs)));
                 return;
             }
-            if (samples.size() == SAMPLES_MAX) {
+            if (samples.size() == SAMPLES_PER_EVENT_MAX) {
                 samples.removeFirst();
             }
-            samples.add(new Sample(seconds, ms));
+            samples.add(new Sample(timestampSeconds, durationMs));
         }
 
         private Series copy() {
-            var copy = new Series(event);
+            var copy = new Series(eventName);
             copy.samples.addAll(samples);
-            copy.maxMs = maxMs;
+            copy.allTimeMaxMs = allTimeMaxMs;
             return copy;
         }
 
-        public String event() {
-            return event;
+        public String eventName() {
+            return eventName;
         }
 
         public List<Sample> samples() {
@@ -119,8 +121,8 @@ public final class LatencyEvents {
         }
 
         /// The longest duration since this kind was last reset, even if its sample was removed.
-        public long maxMs() {
-            return maxMs;
+        public long allTimeMaxMs() {
+            return allTimeMaxMs;
         }
     }
 }

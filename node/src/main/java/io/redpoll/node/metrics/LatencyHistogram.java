@@ -15,14 +15,14 @@ public final class LatencyHistogram {
     /// Longer durations are counted as this one.
     public static final long DURATION_NS_MAX = 1_000_000_000;
 
-    private static final int EXACT_BUCKET_COUNT = 256;
+    private static final int ONE_NS_BUCKET_COUNT = 256;
     private static final int SUB_BUCKET_BITS = 7;
     private static final int SUB_BUCKET_COUNT = 1 << SUB_BUCKET_BITS;
 
-    private static final int BUCKET_COUNT = bucketOf(DURATION_NS_MAX) + 1;
-    private static final long[] ZEROS = new long[BUCKET_COUNT];
+    private static final int BUCKET_COUNT = bucketIndexOf(DURATION_NS_MAX) + 1;
+    private static final long[] EMPTY_BUCKET_COUNTS = new long[BUCKET_COUNT];
 
-    private final LongBuffer counts;
+    private final LongBuffer countsByBucket;
     private long totalCount;
 
     /// A histogram in the heap, for temporary use.
@@ -30,8 +30,8 @@ public final class LatencyHistogram {
         this(LongBuffer.allocate(BUCKET_COUNT));
     }
 
-    private LatencyHistogram(LongBuffer counts) {
-        this.counts = counts;
+    private LatencyHistogram(LongBuffer countsByBucket) {
+        this.countsByBucket = countsByBucket;
     }
 
     /// A histogram outside the heap. Those of all commands would take much of a small heap.
@@ -46,20 +46,20 @@ public final class LatencyHistogram {
                 .asLongBuffer());
     }
 
-    /// Counts an event that happened `times` times.
-    public void add(long ns, long times) {
-        addToBucket(bucketOf(Math.clamp(ns, 1, DURATION_NS_MAX)), times);
+    /// Counts an event that happened `sampleCount` times.
+    public void add(long durationNs, long sampleCount) {
+        addToBucket(bucketIndexOf(Math.clamp(durationNs, 1, DURATION_NS_MAX)), sampleCount);
     }
 
-    private void addToBucket(int index, long times) {
-        counts.put(index, counts.get(index) + times);
-        totalCount += times;
+    private void addToBucket(int index, long sampleCount) {
+        countsByBucket.put(index, countsByBucket.get(index) + sampleCount);
+        totalCount += sampleCount;
     }
 
     /// Sets all counters to 0.
     public void clear() {
         if (totalCount > 0) {
-            counts.put(0, ZEROS);
+            countsByBucket.put(0, EMPTY_BUCKET_COUNTS);
             totalCount = 0;
         }
     }
@@ -67,7 +67,7 @@ public final class LatencyHistogram {
     /// Adds the counts of another histogram.
     public void addAll(LatencyHistogram other) {
         for (int i = 0; i < BUCKET_COUNT; i++) {
-            addToBucket(i, other.counts.get(i));
+            addToBucket(i, other.countsByBucket.get(i));
         }
     }
 
@@ -79,28 +79,30 @@ public final class LatencyHistogram {
     ///
     /// @param percent from 0 to 100
     public long percentileNs(double percent) {
-        long wanted = Math.max(1, (long) (percent / 100 * totalCount + 0.5));
-        long seen = 0;
-        int at = 0;
-        while (at < BUCKET_COUNT - 1 && seen + counts.get(at) < wanted) {
-            seen += counts.get(at++);
+        long targetRank = Math.max(1, (long) (percent / 100 * totalCount + 0.5));
+        long cumulativeCount = 0;
+        int bucketIndex = 0;
+        while (bucketIndex < BUCKET_COUNT - 1 && cumulativeCount + countsByBucket.get(bucketIndex) < targetRank) {
+            cumulativeCount += countsByBucket.get(bucketIndex++);
         }
-        return percent == 0 ? bucketLowerBoundNs(at) : bucketUpperBoundNs(at);
+        return percent == 0 ? bucketLowerBoundNs(bucketIndex) : bucketUpperBoundNs(bucketIndex);
     }
 
     /// Reports how many events took at most 1, 2, 4, 8… microseconds. Skips the steps at which the count does not grow.
     public void forEachCumulativeBucket(Level consumer) {
-        long before = 0;
-        long seen = 0;
-        int next = 0;
-        for (long bound = 1024; seen < totalCount && bound <= 2 * DURATION_NS_MAX; bound *= 2) {
-            int last = bucketOf(bound);
-            while (next <= last && next < BUCKET_COUNT) {
-                seen += counts.get(next++);
+        long lastReportedCount = 0;
+        long cumulativeCount = 0;
+        int nextBucketIndex = 0;
+        for (long upperBoundNs = 1024;
+                cumulativeCount < totalCount && upperBoundNs <= 2 * DURATION_NS_MAX;
+                upperBoundNs *= 2) {
+            int lastBucketIndex = bucketIndexOf(upperBoundNs);
+            while (nextBucketIndex <= lastBucketIndex && nextBucketIndex < BUCKET_COUNT) {
+                cumulativeCount += countsByBucket.get(nextBucketIndex++);
             }
-            if (seen > before) {
-                consumer.accept(bucketUpperBoundNs(last) / 1000, seen);
-                before = seen;
+            if (cumulativeCount > lastReportedCount) {
+                consumer.accept(bucketUpperBoundNs(lastBucketIndex) / 1000, cumulativeCount);
+                lastReportedCount = cumulativeCount;
             }
         }
     }
@@ -108,12 +110,12 @@ public final class LatencyHistogram {
     /// Receives how many events took at most this long.
     @FunctionalInterface
     public interface Level {
-        void accept(long microseconds, long count);
+        void accept(long upperBoundUs, long cumulativeCount);
     }
 
-    private static int bucketOf(long ns) {
-        int shift = 56 - Long.numberOfLeadingZeros(ns | (EXACT_BUCKET_COUNT - 1));
-        return (shift << SUB_BUCKET_BITS) + (int) (ns >>> shift);
+    private static int bucketIndexOf(long durationNs) {
+        int shift = 56 - Long.numberOfLeadingZeros(durationNs | (ONE_NS_BUCKET_COUNT - 1));
+        return (shift << SUB_BUCKET_BITS) + (int) (durationNs >>> shift);
     }
 
     private static long bucketLowerBoundNs(int index) {
@@ -127,6 +129,6 @@ public final class LatencyHistogram {
     }
 
     private static int bucketWidthShift(int index) {
-        return index < EXACT_BUCKET_COUNT ? 0 : (index - SUB_BUCKET_COUNT) >> SUB_BUCKET_BITS;
+        return index < ONE_NS_BUCKET_COUNT ? 0 : (index - SUB_BUCKET_COUNT) >> SUB_BUCKET_BITS;
     }
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// values.
 ///
 /// No other thread resets them: CONFIG RESETSTAT begins a new epoch, so that counters of older epochs are ignored, and
-/// the loop clears its own [when it next counts][#clearIfReset()].
+/// the loop clears its own [when it next counts][#clearIfStatsWereReset()].
 public final class LoopCounters {
     /// Commands run.
     public long processedCommands;
@@ -23,24 +23,24 @@ public final class LoopCounters {
     private volatile @Nullable SlotCounters slotCounters;
 
     private final Counters nodeCounters;
-    private int resetGeneration;
+    private int seenStatsResetCount;
     private boolean areSlotCountersDisabled;
 
     LoopCounters(Counters nodeCounters) {
         this.nodeCounters = nodeCounters;
-        this.resetGeneration = nodeCounters.resetGeneration();
+        this.seenStatsResetCount = nodeCounters.statsResetCount();
     }
 
     /// Clears the counters if there was a reset. The loop calls it before it counts.
-    public void clearIfReset() {
-        int now = nodeCounters.resetGeneration();
-        if (resetGeneration != now) {
+    public void clearIfStatsWereReset() {
+        int statsResetCount = nodeCounters.statsResetCount();
+        if (seenStatsResetCount != statsResetCount) {
             processedCommands = 0;
             keyspaceHits = 0;
             keyspaceMisses = 0;
             commandCounters.clear();
             slotCounters = null;
-            resetGeneration = now;
+            seenStatsResetCount = statsResetCount;
         }
     }
 
@@ -62,9 +62,9 @@ public final class LoopCounters {
         return counters;
     }
 
-    private void addSharedLatency(int command, long ns) {
-        if (resetGeneration == nodeCounters.resetGeneration()) {
-            nodeCounters.addSharedLatency(command, ns);
+    private void addSharedLatency(int commandId, long durationNs) {
+        if (seenStatsResetCount == nodeCounters.statsResetCount()) {
+            nodeCounters.addSharedLatency(commandId, durationNs);
         }
     }
 
@@ -76,7 +76,7 @@ public final class LoopCounters {
         }
     }
 
-    boolean hasResetGeneration(int generation) {
-        return resetGeneration == generation;
+    boolean isCurrentForResetCount(int statsResetCount) {
+        return seenStatsResetCount == statsResetCount;
     }
 }

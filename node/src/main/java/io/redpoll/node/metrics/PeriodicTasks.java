@@ -14,7 +14,7 @@ import java.util.logging.Logger;
 /// For an idle process, waking up costs more than the work that it does then. So these tasks share one wake-up.
 public final class PeriodicTasks {
     private static final Logger LOG = Logger.getLogger(PeriodicTasks.class.getName());
-    private static final long PERIOD_MS = 100;
+    private static final long BUSY_PERIOD_MS = 100;
     private static final long IDLE_PERIOD_MS = 1_000;
 
     /// Up to this rate the node still counts as idle, because monitoring tools and sentinels always send some commands.
@@ -24,7 +24,7 @@ public final class PeriodicTasks {
     private final LongSupplier operationCount;
     private final List<Runnable> tasks = new CopyOnWriteArrayList<>();
     private long previousOperationCount;
-    private long periodMs = PERIOD_MS;
+    private long periodMs = BUSY_PERIOD_MS;
 
     /// @param operationCount number of commands and changes since the start
     public PeriodicTasks(ScheduledExecutorService timer, LongSupplier operationCount) {
@@ -36,7 +36,7 @@ public final class PeriodicTasks {
         tasks.add(task);
     }
 
-    public void start() {
+    public void scheduleNextRun() {
         timer.schedule(this::runTasksAndReschedule, periodMs, TimeUnit.MILLISECONDS);
     }
 
@@ -48,12 +48,12 @@ public final class PeriodicTasks {
                 LOG.log(Level.SEVERE, "A periodic task failed; it will run again", e);
             }
         }
-        long now = operationCount.getAsLong();
-        long perSecond = (now - previousOperationCount) * 1_000 / periodMs;
-        previousOperationCount = now;
-        periodMs = perSecond > IDLE_OPS_PER_SECOND_MAX ? PERIOD_MS : IDLE_PERIOD_MS;
+        long currentOperationCount = operationCount.getAsLong();
+        long operationsPerSecond = (currentOperationCount - previousOperationCount) * 1_000 / periodMs;
+        previousOperationCount = currentOperationCount;
+        periodMs = operationsPerSecond > IDLE_OPS_PER_SECOND_MAX ? BUSY_PERIOD_MS : IDLE_PERIOD_MS;
         try {
-            start();
+            scheduleNextRun();
         } catch (RejectedExecutionException ending) {
             // The node is shutting down.
         }

@@ -10,33 +10,33 @@ public final class Rate {
     private final long[] sampleTimesNs = new long[SAMPLE_COUNT];
     private final long[] sampleValues = new long[SAMPLE_COUNT];
     private int samplesTaken;
-    private volatile long perSecond;
+    private volatile long ratePerSecond;
 
     /// Records the current value of the counter.
-    public void addSample(long nowNs, long count) {
+    public void addSample(long nowNs, long counterValue) {
         if (samplesTaken > 0) {
-            int first = oldestSampleIndex(nowNs);
-            long growth = Math.max(0, count - sampleValues[first]);
-            double seconds = (nowNs - sampleTimesNs[first]) / 1e9;
-            perSecond = seconds <= 0 ? 0 : Math.round(growth / seconds);
+            int oldestIndex = oldestSampleIndex(nowNs);
+            long counterIncrease = Math.max(0, counterValue - sampleValues[oldestIndex]);
+            double seconds = (nowNs - sampleTimesNs[oldestIndex]) / 1e9;
+            ratePerSecond = seconds <= 0 ? 0 : Math.round(counterIncrease / seconds);
         }
         sampleTimesNs[samplesTaken % SAMPLE_COUNT] = nowNs;
-        sampleValues[samplesTaken % SAMPLE_COUNT] = count;
+        sampleValues[samplesTaken % SAMPLE_COUNT] = counterValue;
         samplesTaken++;
     }
 
     /// The index of the oldest sample in the window; that of the newest sample if all are older than the window.
     private int oldestSampleIndex(long nowNs) {
-        int first = samplesTaken - 1;
-        while (first > 0
-                && samplesTaken - first < SAMPLE_COUNT
-                && nowNs - sampleTimesNs[(first - 1) % SAMPLE_COUNT] <= WINDOW_NS) {
-            first--;
+        int oldestSampleNumber = samplesTaken - 1;
+        while (oldestSampleNumber > 0
+                && samplesTaken - oldestSampleNumber < SAMPLE_COUNT
+                && nowNs - sampleTimesNs[(oldestSampleNumber - 1) % SAMPLE_COUNT] <= WINDOW_NS) {
+            oldestSampleNumber--;
         }
-        return first % SAMPLE_COUNT;
+        return oldestSampleNumber % SAMPLE_COUNT;
     }
 
-    public long perSecond() {
-        return perSecond;
+    public long ratePerSecond() {
+        return ratePerSecond;
     }
 }

@@ -9,20 +9,20 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The entries of a log that is kept in the heap, newest first. They take at most [#BYTES_MAX] bytes, however many
-/// entries the configuration allows. Not thread-safe.
+/// The entries of a log that is kept in the heap, newest first. They take at most [#HEAP_BYTES_MAX] bytes, however
+/// many entries the configuration allows. Not thread-safe.
 ///
 /// @param <E> the type of an entry
 public final class RecentEntries<E> {
     /// The limit of one log. The share is divided among three command logs, ACL LOG, the audit log and HOTKEYS.
-    public static final long BYTES_MAX = Math.min(8 << 20, HeapBudget.LOGS.bytesMax() / 6);
+    public static final long HEAP_BYTES_MAX = Math.min(8 << 20, HeapBudget.LOGS.bytesMax() / 6);
 
     /// The approximate heap memory of an entry, without its texts.
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 
     private final ToLongFunction<E> textBytesOf;
     private final Deque<E> entries = new ArrayDeque<>();
-    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(BYTES_MAX);
+    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(HEAP_BYTES_MAX);
 
     /// @param textBytesOf estimates the heap memory of an entry's texts
     public RecentEntries(ToLongFunction<E> textBytesOf) {
@@ -34,7 +34,7 @@ public final class RecentEntries<E> {
     public void add(E entry, long entriesMax) {
         entries.addFirst(entry);
         heapAccount.forceCharge(bytesOf(entry));
-        trim(entriesMax);
+        dropOldestAboveLimits(entriesMax);
     }
 
     private long bytesOf(E entry) {
@@ -42,18 +42,18 @@ public final class RecentEntries<E> {
     }
 
     /// Forgets the oldest if there are more than `entriesMax`.
-    private void trim(long entriesMax) {
+    private void dropOldestAboveLimits(long entriesMax) {
         while (entries.size() > entriesMax || heapAccount.usedBytes() > heapAccount.bytesMax()) {
             heapAccount.release(bytesOf(entries.removeLast()));
         }
     }
 
     /// Removes and returns the newest entry that matches; null if there is none.
-    public @Nullable E removeNewestMatch(Predicate<E> wanted) {
-        for (var all = entries.iterator(); all.hasNext(); ) {
-            var entry = all.next();
-            if (wanted.test(entry)) {
-                all.remove();
+    public @Nullable E removeNewestMatch(Predicate<E> matcher) {
+        for (var iterator = entries.iterator(); iterator.hasNext(); ) {
+            var entry = iterator.next();
+            if (matcher.test(entry)) {
+                iterator.remove();
                 heapAccount.release(bytesOf(entry));
                 return entry;
             }
@@ -62,7 +62,7 @@ public final class RecentEntries<E> {
     }
 
     /// The newest `entriesMax` entries at most, newest first.
-    public List<E> latest(long entriesMax) {
+    public List<E> latestEntries(long entriesMax) {
         return entries.stream().limit(entriesMax).toList();
     }
 

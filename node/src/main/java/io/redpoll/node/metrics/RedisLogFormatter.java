@@ -52,7 +52,7 @@ public final class RedisLogFormatter extends Formatter {
     public static final char ROLE_STARTING = 'C';
 
     /// Longer texts are truncated, because they may come from another process, and a line takes many copies of them.
-    private static final int TEXT_LENGTH_MAX = 16 << 10;
+    private static final int MESSAGE_LENGTH_MAX = 16 << 10;
 
     private static final DateTimeFormatter LEGACY_TIME_FORMAT = DateTimeFormatter.ofPattern(
                     "dd MMM yyyy HH:mm:ss.SSS", Locale.ENGLISH)
@@ -69,13 +69,13 @@ public final class RedisLogFormatter extends Formatter {
     private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc");
 
     private final long pid = ProcessHandle.current().pid();
-    private final Supplier<Character> role;
+    private final Supplier<Character> roleSymbol;
     private final Format format;
     private final TimestampFormat timestampFormat;
 
-    /// @param role the current role of the process
-    public RedisLogFormatter(Supplier<Character> role, Format format, TimestampFormat timestampFormat) {
-        this.role = role;
+    /// @param roleSymbol the current role of the process
+    public RedisLogFormatter(Supplier<Character> roleSymbol, Format format, TimestampFormat timestampFormat) {
+        this.roleSymbol = roleSymbol;
         this.format = format;
         this.timestampFormat = timestampFormat;
     }
@@ -84,25 +84,25 @@ public final class RedisLogFormatter extends Formatter {
     /// thread.
     ///
     /// @param level the lowest level that is logged
-    /// @param file to which lines are added; empty for standard output
+    /// @param logFilePath to which lines are added; empty for standard output
     /// @throws IOException if the file cannot be written
-    public static void install(RedisLogFormatter formatter, Level level, String file) throws IOException {
-        OutputStream to = file.isEmpty() ? System.out : new LogFile(Path.of(file));
+    public static void install(RedisLogFormatter formatter, Level level, String logFilePath) throws IOException {
+        OutputStream logStream = logFilePath.isEmpty() ? System.out : new LogFile(Path.of(logFilePath));
         var root = Logger.getLogger("");
         for (var handler : root.getHandlers()) {
             root.removeHandler(handler);
         }
-        Handler output = new StreamHandler(to, formatter) {
+        Handler streamHandler = new StreamHandler(logStream, formatter) {
             @Override
             public synchronized void publish(LogRecord entry) {
                 super.publish(entry);
                 flush();
             }
         };
-        output.setLevel(Level.ALL);
+        streamHandler.setLevel(Level.ALL);
         var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
-        output.setFilter(entry -> !isAboutClosedConnection(entry) && throttle.isLoggable(entry));
-        root.addHandler(output);
+        streamHandler.setFilter(entry -> !isAboutClosedConnection(entry) && throttle.isLoggable(entry));
+        root.addHandler(streamHandler);
         setLogLevel(level);
         logUncaughtExceptions();
     }
@@ -140,19 +140,25 @@ public final class RedisLogFormatter extends Formatter {
         var level = entry.getLevel();
         return switch (format) {
             case LEGACY ->
-                "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), levelSymbol(level), indented(message));
+                "%d:%c %s %c %s%n"
+                        .formatted(
+                                pid,
+                                roleSymbol.get(),
+                                formatTimestamp(entry),
+                                levelSymbol(level),
+                                indentContinuationLines(message));
             case LOGFMT ->
                 "pid=%d role=%s timestamp=\"%s\" level=%s message=%s%n"
-                        .formatted(pid, roleName(), timestamp(entry), levelName(level), quoted(message));
+                        .formatted(pid, roleName(), formatTimestamp(entry), levelName(level), toJsonString(message));
             case JSON ->
                 "{\"pid\":%d,\"role\":\"%s\",\"timestamp\":\"%s\",\"level\":\"%s\",\"message\":%s}%n"
-                        .formatted(pid, roleName(), timestamp(entry), levelName(level), quoted(message));
+                        .formatted(pid, roleName(), formatTimestamp(entry), levelName(level), toJsonString(message));
         };
     }
 
     /// Only a bug gets a stack trace. Ratis attaches one also to ordinary failures.
     private String messageWithCause(LogRecord entry) {
-        var message = truncated(String.valueOf(formatMessage(withTruncatedTexts(entry))));
+        var message = truncated(String.valueOf(formatMessage(withTruncatedMessageAndArguments(entry))));
         var thrown = entry.getThrown();
         if (thrown == null) {
             return message;
@@ -167,7 +173,7 @@ public final class RedisLogFormatter extends Formatter {
         return message + "\n" + truncated(trace.toString()).stripTrailing();
     }
 
-    private static LogRecord withTruncatedTexts(LogRecord entry) {
+    private static LogRecord withTruncatedMessageAndArguments(LogRecord entry) {
         var copy = new LogRecord(entry.getLevel(), truncated(String.valueOf(entry.getMessage())));
         copy.setResourceBundle(entry.getResourceBundle());
         if (entry.getParameters() != null) {
@@ -179,10 +185,10 @@ public final class RedisLogFormatter extends Formatter {
     }
 
     private static String truncated(String text) {
-        return text.length() <= TEXT_LENGTH_MAX ? text : text.substring(0, TEXT_LENGTH_MAX - 3) + "...";
+        return text.length() <= MESSAGE_LENGTH_MAX ? text : text.substring(0, MESSAGE_LENGTH_MAX - 3) + "...";
     }
 
-    private String timestamp(LogRecord entry) {
+    private String formatTimestamp(LogRecord entry) {
         return switch (timestampFormat) {
             case LEGACY -> LEGACY_TIME_FORMAT.format(entry.getInstant());
             case ISO8601 -> ISO_TIME_FORMAT.format(entry.getInstant());
@@ -191,7 +197,7 @@ public final class RedisLogFormatter extends Formatter {
     }
 
     private String roleName() {
-        return switch (role.get()) {
+        return switch (roleSymbol.get()) {
             case ROLE_REPLICA -> "replica";
             case ROLE_SENTINEL -> "sentinel";
             default -> "primary";
@@ -199,11 +205,11 @@ public final class RedisLogFormatter extends Formatter {
     }
 
     /// Indents all lines but the first, so that a text from another process cannot imitate a log line.
-    private static String indented(String text) {
+    private static String indentContinuationLines(String text) {
         return String.join("\n  ", text.lines().toList());
     }
 
-    private static String quoted(String text) {
+    private static String toJsonString(String text) {
         return new JsonPrimitive(text).toString();
     }
 

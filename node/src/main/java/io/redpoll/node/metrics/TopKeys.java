@@ -18,25 +18,25 @@ final class TopKeys {
     private static final int SKETCH_COLUMNS = 1 << 13;
 
     private static final class Kept {
-        final byte[] name;
+        final byte[] keyName;
         final long hash;
-        long sum;
+        long totalCost;
 
-        Kept(Slice key, long sum) {
-            this.name = key.toBytes();
+        Kept(Slice key, long totalCost) {
+            this.keyName = key.toBytes();
             this.hash = key.hash();
-            this.sum = sum;
+            this.totalCost = totalCost;
         }
 
         boolean hasName(Slice key) {
-            if (hash != key.hash() || name.length != key.length()) {
+            if (hash != key.hash() || keyName.length != key.length()) {
                 return false;
             }
-            int same = 0;
-            while (same < name.length && name[same] == key.at(same)) {
-                same++;
+            int matchingByteCount = 0;
+            while (matchingByteCount < keyName.length && keyName[matchingByteCount] == key.at(matchingByteCount)) {
+                matchingByteCount++;
             }
-            return same == name.length;
+            return matchingByteCount == keyName.length;
         }
     }
 
@@ -44,44 +44,44 @@ final class TopKeys {
     private final @Nullable Kept[] topKeys;
 
     /// For the names. A search has two rankings.
-    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX / 2);
+    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.HEAP_BYTES_MAX / 2);
 
-    /// @param count how many keys are wanted, at least one
-    TopKeys(int count) {
-        topKeys = new Kept[count];
+    /// @param topKeyCount how many keys are wanted, at least one
+    TopKeys(int topKeyCount) {
+        topKeys = new Kept[topKeyCount];
     }
 
     /// @param key copied if it becomes one of the top keys; ignored if it is longer than `Slice.TEXT_BYTES_MAX`
-    void add(Slice key, long amount) {
+    void add(Slice key, long cost) {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return;
         }
-        long sum = addToSketch(key.hash(), amount);
-        int least = 0;
+        long estimatedCost = addToSketch(key.hash(), cost);
+        int cheapestIndex = 0;
         for (int i = 0; i < topKeys.length; i++) {
-            var each = topKeys[i];
-            if (each == null) {
-                storeTopKey(i, key, sum);
+            var topKey = topKeys[i];
+            if (topKey == null) {
+                storeTopKey(i, key, estimatedCost);
                 return;
             }
-            if (each.hasName(key)) {
-                each.sum += amount;
+            if (topKey.hasName(key)) {
+                topKey.totalCost += cost;
                 return;
             }
-            if (each.sum < sumAt(least)) {
-                least = i;
+            if (topKey.totalCost < totalCostAt(cheapestIndex)) {
+                cheapestIndex = i;
             }
         }
-        if (sum > sumAt(least)) {
-            storeTopKey(least, key, sum);
+        if (estimatedCost > totalCostAt(cheapestIndex)) {
+            storeTopKey(cheapestIndex, key, estimatedCost);
         }
     }
 
     /// Ignores the key if there is no room for its name.
-    private void storeTopKey(int index, Slice key, long sum) {
+    private void storeTopKey(int index, Slice key, long estimatedCost) {
         var replaced = topKeys[index];
-        if (heapAccount.tryCharge((long) key.length() - (replaced == null ? 0 : replaced.name.length))) {
-            topKeys[index] = new Kept(key, sum);
+        if (heapAccount.tryCharge((long) key.length() - (replaced == null ? 0 : replaced.keyName.length))) {
+            topKeys[index] = new Kept(key, estimatedCost);
         }
     }
 
@@ -90,23 +90,23 @@ final class TopKeys {
         heapAccount.release(heapAccount.usedBytes());
     }
 
-    private long sumAt(int index) {
-        var each = topKeys[index];
-        return each == null ? 0 : each.sum;
+    private long totalCostAt(int index) {
+        var topKey = topKeys[index];
+        return topKey == null ? 0 : topKey.totalCost;
     }
 
     /// Adds to the sketch and returns the sum that it now estimates.
-    private long addToSketch(long hash, long amount) {
-        long sum = Long.MAX_VALUE;
+    private long addToSketch(long hash, long cost) {
+        long estimatedCost = Long.MAX_VALUE;
         for (int row = 0; row < SKETCH_ROWS; row++) {
-            sum = Math.min(sum, countMinSketch[cellIndex(row, hash)]);
+            estimatedCost = Math.min(estimatedCost, countMinSketch[cellIndex(row, hash)]);
         }
-        sum += amount;
+        estimatedCost += cost;
         for (int row = 0; row < SKETCH_ROWS; row++) {
             int cell = cellIndex(row, hash);
-            countMinSketch[cell] = Math.max(countMinSketch[cell], sum);
+            countMinSketch[cell] = Math.max(countMinSketch[cell], estimatedCost);
         }
-        return sum;
+        return estimatedCost;
     }
 
     /// A cell in a row of the sketch. The hash functions of all rows are made from two halves of one hash (Kirsch and
@@ -121,8 +121,8 @@ final class TopKeys {
     List<HotKeys.Ranked> ranking() {
         return Arrays.stream(topKeys)
                 .flatMap(Stream::ofNullable)
-                .map(each -> new HotKeys.Ranked(each.name, each.sum))
-                .sorted(Comparator.comparingLong((HotKeys.Ranked each) -> each.cost)
+                .map(each -> new HotKeys.Ranked(each.keyName, each.totalCost))
+                .sorted(Comparator.comparingLong((HotKeys.Ranked each) -> each.totalNsOrBytes)
                         .reversed())
                 .toList();
     }

@@ -30,7 +30,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
 
     /// The limit if there is no ceiling. Commands repeat their key, so they may be far larger than their value.
     private static final long BYTES_MAX =
-            Math.max(Integer.MAX_VALUE, ProcessMemoryLimit.ofMachine().bytes() / 3);
+            Math.max(Integer.MAX_VALUE, ProcessMemoryLimit.ofProcessOrMachine().limitBytes() / 3);
 
     private final RespWriter currentPiece = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
     private final KeyCommandWriter keyCommandWriter = new KeyCommandWriter(currentPiece, this::endPieceIfFull);

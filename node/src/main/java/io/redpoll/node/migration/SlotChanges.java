@@ -77,7 +77,7 @@ final class SlotChanges implements AutoCloseable {
         this.slots = slots;
         this.commandFinder = new CommandFinder(commands, true);
         journal.startRecording();
-        var opened = journal.openReader(journal.publishedEnd());
+        var opened = journal.openReader(journal.publishedEndPosition());
         if (opened == null) {
             throw new IOException("the data was replaced meanwhile");
         }
@@ -139,7 +139,7 @@ final class SlotChanges implements AutoCloseable {
             applyPartsUpTo(end);
             return false;
         }
-        if (!journalReader.poll(BATCH_BYTES)) {
+        if (!journalReader.pollFrames(BATCH_BYTES)) {
             if (journalReader.hasLostPosition()) {
                 throw new IOException("clients write faster than the copy is sent");
             }
@@ -148,7 +148,7 @@ final class SlotChanges implements AutoCloseable {
         }
         for (int at = 0; at < journalReader.polledBytes(); at += Frame.totalBytes(journalReader.polledAddress() + at)) {
             long frame = journalReader.polledAddress() + at;
-            boolean isCommand = (Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0;
+            boolean isCommand = (Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0;
             if (isCommand && (Frame.slot(frame) == Frame.NO_SLOT || slots.get(Frame.slot(frame)))) {
                 applyPartsUpTo(journalReader.position() + at);
                 readRecord(frame, into);

@@ -15,40 +15,40 @@ public interface ModuleType {
     /// Redis's name, for TYPE, SCAN and RDB files: nine letters, digits, `-` or `_`.
     String name();
 
-    /// The version of Redis's encoding that [#save] writes and [#load] reads, from 0 to 1023.
+    /// The version of Redis's encoding that [#saveToRdb] writes and [#loadFromRdb] reads, from 0 to 1023.
     int encodingVersion();
 
     /// About how many blocks there are to free.
-    long blockCount(long root);
+    long allocatedBlockCount(long rootAddress);
 
     /// The memory of all blocks, as the allocator rounds it.
-    long memoryBytes(long root);
+    long memoryBytes(long rootAddress);
 
     /// Frees all blocks.
-    void free(SlabCache cache, long root);
+    void free(SlabCache cache, long rootAddress);
 
     /// Makes a deep copy, and returns its root.
-    long copy(SlabCache cache, long root);
+    long copy(SlabCache cache, long rootAddress);
 
     /// Moves all blocks, for defragmentation, and returns the new root.
     ///
-    /// @param mover takes the address and the size of a block, and returns its new address
-    long moveBlocks(LongBinaryOperator mover, long root);
+    /// @param blockMover takes the address and the size of a block, and returns its new address
+    long moveBlocks(LongBinaryOperator blockMover, long rootAddress);
 
     /// Writes the value for RDB files, DUMP and digests. Equal values must give equal output.
-    void save(long root, ModuleOutput out);
+    void saveToRdb(long rootAddress, ModuleOutput out);
 
     /// Reads untrusted data to its end, without allocating a value.
     ///
-    /// @return the memory that [#load] will take, in bytes
+    /// @return the memory that [#loadFromRdb] will take, in bytes
     /// @throws ModuleDataException if the data is not a valid value
-    long validateAndMeasure(ModuleInput in) throws ModuleDataException;
+    long validateAndMeasureBytes(ModuleInput in) throws ModuleDataException;
 
-    /// Makes a value of data that [#validateAndMeasure] has accepted, and returns its root.
+    /// Makes a value of data that [#validateAndMeasureBytes] has accepted, and returns its root.
     ///
     /// @throws ModuleDataException if the input fails; nothing stays allocated then
-    long load(ModuleInput in, SlabCache cache) throws ModuleDataException;
+    long loadFromRdb(ModuleInput in, SlabCache cache) throws ModuleDataException;
 
     /// Writes the commands that build the value at a key that does not exist. Each should have less than 1 MiB.
-    void writeRebuildCommands(long root, CommandOutput out);
+    void writeRebuildCommands(long rootAddress, CommandOutput out);
 }

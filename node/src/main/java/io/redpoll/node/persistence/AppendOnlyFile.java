@@ -60,16 +60,16 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// If `appendonly` is switched on, new files are created, which are valid after their first rewrite. If it is
     /// switched off, the files stay as they are.
     public synchronized void configure(JournalConfig next) throws ConfigException {
-        boolean isMoved = !next.directory().equals(config.directory())
-                && !next.directory().equals(activeFileConfig().directory());
+        boolean isMoved = !next.dataDirectory().equals(config.dataDirectory())
+                && !next.dataDirectory().equals(activeFileConfig().dataDirectory());
         config = next;
         if (!isDataLoaded) {
             return;
         }
         var currentWriter = writer;
-        isForRewriteOnly &= !next.isAppendOnly(); // a rewrite in progress then creates the permanent file
+        isForRewriteOnly &= !next.isAofEnabled(); // a rewrite in progress then creates the permanent file
         try {
-            if (currentWriter != null && !next.isAppendOnly() && !isForRewriteOnly) {
+            if (currentWriter != null && !next.isAofEnabled() && !isForRewriteOnly) {
                 writer = null;
                 switchOff(currentWriter);
                 LOG.log(
@@ -82,9 +82,9 @@ public final class AppendOnlyFile implements AutoCloseable {
                     LOG.log(
                             Level.WARNING,
                             "The append-only file stays in {0}. To move it to the new dir, switch appendonly off and on",
-                            currentWriter.config().appendDirectoryPath());
+                            currentWriter.config().aofDirectoryPath());
                 }
-            } else if (next.isAppendOnly()) {
+            } else if (next.isAofEnabled()) {
                 writer = AofWriter.startEmpty(journal, next, disk, clock, this::onWriteFailure);
             }
         } catch (IOException e) {
@@ -95,9 +95,9 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// Called before CONFIG REWRITE saves `dir`. A start that finds no append-only file there has no data.
     public void requireAofInConfiguredDir() throws ConfigException {
         var files = activeFileConfig();
-        if (isEnabled() && !files.directory().equals(config.directory())) {
+        if (isEnabled() && !files.dataDirectory().equals(config.dataDirectory())) {
             throw new ConfigException("Rewriting config file: the append-only file is still in "
-                    + files.appendDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
+                    + files.aofDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
         }
     }
 
@@ -211,7 +211,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
     boolean fileContainsAllData() {
         var currentWriter = writer;
-        return currentWriter == null || isForRewriteOnly || currentWriter.containsAllData();
+        return currentWriter == null || isForRewriteOnly || currentWriter.filesContainWholeDataset();
     }
 
     /// Writes what was appended, and calls fsync.

@@ -72,7 +72,7 @@ public final class DataLoader {
     /// Loads the RDB file at the start, without its expired keys.
     void loadRdb(SnapshotConfig snapshot, Keyspace into) throws IOException {
         long began = System.nanoTime();
-        var path = snapshot.path();
+        var path = snapshot.rdbPath();
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             long size = mapped.byteSize();
@@ -190,7 +190,7 @@ public final class DataLoader {
                         Level.WARNING,
                         "{0} commands of the append-only file failed and were skipped; the first: {1}",
                         new Object[] {Long.toString(replay.failedCommandCount()), replay.firstFailure()});
-                if (!loaded.epochs().starts().isEmpty()) {
+                if (!loaded.epochHistory().epochStarts().isEmpty()) {
                     missingWrites.onWriteSkippedInLoad();
                 }
             }
@@ -204,7 +204,7 @@ public final class DataLoader {
                     (System.nanoTime() - began) / 1e9,
                     loaded.commandCount(),
                     loaded.endPosition(),
-                    loaded.epochs().epoch()));
+                    loaded.epochHistory().epoch()));
         }
         return loaded;
     }

@@ -75,7 +75,7 @@ public final class DataReloader {
     /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
     public boolean rollBackTo(long offset) throws IOException {
         return appendOnlyFile.withSettingsDeferred(currentWriter ->
-                currentWriter != null && currentWriter.containsAllData() && rollBackTo(offset, currentWriter));
+                currentWriter != null && currentWriter.filesContainWholeDataset() && rollBackTo(offset, currentWriter));
     }
 
     private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
@@ -85,7 +85,7 @@ public final class DataReloader {
         currentWriter.close();
         @Nullable Path saved;
         try {
-            saved = new AofRollback(appendOnlyFile.activeFileConfig(), disk).truncateAt(offset);
+            saved = new AofRollback(appendOnlyFile.activeFileConfig(), disk).truncateAndSaveRemovedRecords(offset);
         } catch (IOException failure) {
             reloadForRollback();
             if (failure instanceof JournalException) {
@@ -139,7 +139,7 @@ public final class DataReloader {
             appendOnlyFile.startWriterWithNewFiles();
             return;
         }
-        keyspace.replaceContentFrom(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochs()));
+        keyspace.replaceContentFrom(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochHistory()));
         fresh.close();
         appendOnlyFile.continueWriting(appendOnlyFile.activeFileConfig(), loaded);
     }
@@ -156,7 +156,7 @@ public final class DataReloader {
             return false;
         }
         return appendOnlyFile.withSettingsDeferred(currentWriter -> {
-            if (currentWriter == null || !currentWriter.containsAllData()) {
+            if (currentWriter == null || !currentWriter.filesContainWholeDataset()) {
                 return false;
             }
             reloadWithSlotsLocked(currentWriter);
@@ -207,7 +207,7 @@ public final class DataReloader {
         appendOnlyFile.withSettingsDeferred(currentWriter -> {
             if (currentWriter == null
                     || appendOnlyFile.isForRewriteOnly()
-                    || !currentWriter.containsAllData()
+                    || !currentWriter.filesContainWholeDataset()
                     || !hasDiskRoomToClose(currentWriter)) {
                 missingWrites.onDataDeleted();
                 return false;

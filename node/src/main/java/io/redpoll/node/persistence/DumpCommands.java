@@ -61,7 +61,7 @@ public final class DumpCommands implements Family {
         var key = call.at(1);
         try (var writer = new RdbWriter().withVersion(rdbVersion.get(), call.clockMs());
                 var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            writer.setGrowthCheck(bytes -> reserveOrThrow(reservation, bytes));
+            writer.setBeforeBufferGrows(bytes -> reserveOrThrow(reservation, bytes));
             replyWithPayload(call, key, writer, reservation);
         }
     }
@@ -73,7 +73,7 @@ public final class DumpCommands implements Family {
     }
 
     private static void replyWithPayload(Call call, Slice key, RdbWriter writer, MemoryReservation reservation) {
-        int version = writer.version().number();
+        int version = writer.version().formatVersionNumber();
         if (call.keys().type(key) == Type.STRING) {
             var value = call.strings().get(key);
             if (value == null) {
@@ -109,10 +109,10 @@ public final class DumpCommands implements Family {
     /// times, because a key must not lose them when MIGRATE moves it.
     private static int versionForFieldExpiry(RdbVersion version) {
         if (version.fieldExpiryFormat() == RdbVersion.FieldTimes.NONE) {
-            throw CommandException.error("The hash has fields that expire, which version " + version.number()
-                    + " of the format cannot express: see rdb-version");
+            throw CommandException.error("The hash has fields that expire, which version "
+                    + version.formatVersionNumber() + " of the format cannot express: see rdb-version");
         }
-        return version == RdbVersion.AUTO ? RdbVersion.REDIS_7_4.number() : version.number();
+        return version == RdbVersion.AUTO ? RdbVersion.REDIS_7_4.formatVersionNumber() : version.formatVersionNumber();
     }
 
     final Command restore = writes("restore" + RESTORE_SYNTAX, GROWS)
@@ -171,11 +171,11 @@ public final class DumpCommands implements Family {
         call.reply().ok();
     }
 
-    /// Checks the version and the checksum, which are the last [RdbFile#PAYLOAD_FOOTER_BYTES].
+    /// Checks the version and the checksum, which are the last [RdbFile#DUMP_FOOTER_BYTES].
     ///
     /// @return the number of bytes before them
     static int verifyFooter(Slice payload) {
-        int content = payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES;
+        int content = payload.length() - RdbFile.DUMP_FOOTER_BYTES;
         if (content < 0) {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
         }
@@ -208,7 +208,7 @@ public final class DumpCommands implements Family {
     }
 
     private static void reserveMemoryForValue(Call call, ValueSize size, Slice payload) {
-        call.memory().requireFitsInJournalRecord(size.elementBytesMax());
+        call.memory().requireFitsInJournalRecord(size.largestElementBytes());
         call.expectBytesCopied(size.estimatedBytes());
         if (!call.cannotBeRefused() && !call.control().fitsInProcessMemory(size.estimatedBytes())) {
             throw CommandException.OUT_OF_MEMORY;
@@ -217,7 +217,7 @@ public final class DumpCommands implements Family {
                 .reserveOffHeap(
                         size.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
-        call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.streamEntryStringsMax());
+        call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.largestStreamEntryStringCount());
     }
 
     private static void storeValue(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
@@ -229,9 +229,9 @@ public final class DumpCommands implements Family {
             return;
         }
         call.keys().deleteSilently(key);
-        var value = KeyspaceRdbSink.forPayload(call.dataAccess());
+        var value = KeyspaceRdbSink.forDumpPayload(call.dataAccess());
         value.beginValue(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
-        try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {
+        try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.DUMP_FOOTER_BYTES)) {
             reader.readValue(value);
         } catch (RdbException e) {
             call.keys().delete(key); // a part of the value may be too large to be copied to the journal

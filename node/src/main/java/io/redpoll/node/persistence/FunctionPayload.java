@@ -24,10 +24,10 @@ public final class FunctionPayload {
     public static byte[] encode(List<byte[]> librarySources) {
         try (var writer = new RdbWriter()) {
             for (var text : librarySources) {
-                writer.writeByte(RdbOpcode.FUNCTION);
+                writer.writeByte(RdbOpcode.FUNCTION_LIBRARY);
                 writer.writePlainString(text);
             }
-            writer.writeLittleEndian(RdbVersion.AUTO.number(), VERSION_BYTES);
+            writer.writeLittleEndian(RdbVersion.AUTO.formatVersionNumber(), VERSION_BYTES);
             writer.writeLittleEndian(writer.checksum(), CHECKSUM_BYTES);
             return new Slice().point(writer.address(), writer.size()).toBytes(Integer.MAX_VALUE);
         }
@@ -42,7 +42,7 @@ public final class FunctionPayload {
         try (var reader = new RdbReader(payload.address(), DumpCommands.verifyFooter(payload));
                 var text = new RdbString()) {
             while (!reader.isAtEnd()) {
-                if (reader.readByte() != RdbOpcode.FUNCTION) {
+                if (reader.readByte() != RdbOpcode.FUNCTION_LIBRARY) {
                     throw CommandException.error("given type is not a function");
                 }
                 if (reader.decompressedStringBytes() > textBytesMax) {

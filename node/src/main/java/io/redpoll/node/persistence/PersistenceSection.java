@@ -42,51 +42,51 @@ public final class PersistenceSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var writer = recovery.appendOnlyFile().writer();
-        to.line("loading", servingState.hasRestriction(ServingState.LOADING));
-        to.line("async_loading", 0);
+        to.addField("loading", servingState.hasRestriction(ServingState.LOADING));
+        to.addField("async_loading", 0);
         for (var name : FORK_FIELD_NAMES) {
-            to.line(name, 0);
+            to.addField(name, 0);
         }
-        to.line("current_fork_perc", 0, 2);
+        to.addField("current_fork_perc", 0, 2);
         var saved = saver.progress();
-        to.line("current_save_keys_processed", saved.savedKeys());
-        to.line("current_save_keys_total", saved.totalKeys());
-        to.line("rdb_changes_since_last_save", saver.changesSinceLastSave());
-        to.line("rdb_bgsave_in_progress", saver.isRunning());
-        to.line("rdb_last_save_time", saver.lastSavedAtMs() / 1000);
-        to.line("rdb_last_bgsave_status", saver.hasLastSaveFailed() ? "err" : "ok");
-        to.line("rdb_last_bgsave_time_sec", saver.lastDurationSeconds());
-        to.line("rdb_current_bgsave_time_sec", saver.currentDurationSeconds());
-        to.line("rdb_saves", saver.completedCount());
-        to.line("rdb_last_cow_size", 0);
-        to.line("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
-        to.line("rdb_last_load_keys_loaded", recovery.loader().progress().keysLoaded());
+        to.addField("current_save_keys_processed", saved.savedKeys());
+        to.addField("current_save_keys_total", saved.totalKeys());
+        to.addField("rdb_changes_since_last_save", saver.changesSinceLastSave());
+        to.addField("rdb_bgsave_in_progress", saver.isRunning());
+        to.addField("rdb_last_save_time", saver.lastSavedAtMs() / 1000);
+        to.addField("rdb_last_bgsave_status", saver.hasLastSaveFailed() ? "err" : "ok");
+        to.addField("rdb_last_bgsave_time_sec", saver.lastDurationSeconds());
+        to.addField("rdb_current_bgsave_time_sec", saver.currentDurationSeconds());
+        to.addField("rdb_saves", saver.completedCount());
+        to.addField("rdb_last_cow_size", 0);
+        to.addField("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
+        to.addField("rdb_last_load_keys_loaded", recovery.loader().progress().keysLoaded());
         boolean isAppendOnly = recovery.appendOnlyFile().isEnabled();
-        to.line("aof_enabled", isAppendOnly);
-        to.line("aof_rewrite_in_progress", rewriter.isRunning());
-        to.line("aof_rewrite_scheduled", rewriter.isRequested());
-        to.line("aof_last_rewrite_time_sec", rewriter.lastDurationSeconds());
-        to.line("aof_current_rewrite_time_sec", rewriter.currentDurationSeconds());
-        to.line("aof_last_bgrewrite_status", rewriter.hasLastRewriteFailed() ? "err" : "ok");
-        to.line("aof_rewrites", rewriter.completedCount());
-        to.line("aof_rewrites_consecutive_failures", rewriter.consecutiveFailures());
-        to.line("aof_last_write_status", servingState.hasRestriction(ServingState.DISK_FULL) ? "err" : "ok");
-        to.line("aof_last_cow_size", 0);
-        to.line("module_fork_in_progress", 0);
-        to.line("module_fork_last_cow_size", 0);
-        to.line("aof_commands_loaded", recovery.loader().loadedCommandCount());
+        to.addField("aof_enabled", isAppendOnly);
+        to.addField("aof_rewrite_in_progress", rewriter.isRunning());
+        to.addField("aof_rewrite_scheduled", rewriter.isRequested());
+        to.addField("aof_last_rewrite_time_sec", rewriter.lastDurationSeconds());
+        to.addField("aof_current_rewrite_time_sec", rewriter.currentDurationSeconds());
+        to.addField("aof_last_bgrewrite_status", rewriter.hasLastRewriteFailed() ? "err" : "ok");
+        to.addField("aof_rewrites", rewriter.completedCount());
+        to.addField("aof_rewrites_consecutive_failures", rewriter.consecutiveFailures());
+        to.addField("aof_last_write_status", servingState.hasRestriction(ServingState.DISK_FULL) ? "err" : "ok");
+        to.addField("aof_last_cow_size", 0);
+        to.addField("module_fork_in_progress", 0);
+        to.addField("module_fork_last_cow_size", 0);
+        to.addField("aof_commands_loaded", recovery.loader().loadedCommandCount());
         if (writer != null && isAppendOnly) {
-            to.line("aof_current_size", writer.totalBytes());
-            to.line("aof_base_size", writer.bytesAfterLastRewrite());
-            to.line("aof_pending_rewrite", 0);
-            to.line("aof_buffer_length", journal.file().lagBytes());
-            to.line("aof_pending_bio_fsync", 0);
-            to.line("aof_delayed_fsync", 0);
-            to.line("aof_durable_offset", journal.file().durable());
+            to.addField("aof_current_size", writer.totalFileBytes());
+            to.addField("aof_base_size", writer.bytesAfterLastRewrite());
+            to.addField("aof_pending_rewrite", 0);
+            to.addField("aof_buffer_length", journal.file().lagBytes());
+            to.addField("aof_pending_bio_fsync", 0);
+            to.addField("aof_delayed_fsync", 0);
+            to.addField("aof_durable_offset", journal.file().durable());
         }
         var bytes = diskSpace.latestMeasurement();
-        to.line("disk_free_bytes", bytes.free());
-        to.line("disk_total_bytes", bytes.total());
+        to.addField("disk_free_bytes", bytes.free());
+        to.addField("disk_total_bytes", bytes.total());
         if (servingState.hasRestriction(ServingState.LOADING)) {
             recovery.loader().progress().writeInfoFields(to);
         }

@@ -43,7 +43,7 @@ final class PieceQueue implements AutoCloseable {
     private static final int RESERVATION_WAIT_MS_MAX = 1_000;
 
     /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
-    private static final ProcessMemoryLimit MACHINE_MEMORY_LIMIT = ProcessMemoryLimit.ofMachine();
+    private static final ProcessMemoryLimit MACHINE_MEMORY_LIMIT = ProcessMemoryLimit.ofProcessOrMachine();
 
     /// @param bytes null if the piece is in the file
     private record Entry(@Nullable ByteBuf bytes, int length) {}
@@ -91,14 +91,17 @@ final class PieceQueue implements AutoCloseable {
     }
 
     private boolean fitsInMemory(long bytes) {
-        long share =
-                ceiling.bytes() == 0 ? MACHINE_MEMORY_LIMIT.bufferBytes() : ceiling.bytes() / CEILING_SHARE_DIVISOR;
+        long share = ceiling.bytes() == 0
+                ? MACHINE_MEMORY_LIMIT.bufferBudgetBytes()
+                : ceiling.bytes() / CEILING_SHARE_DIVISOR;
         return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && share <= ceiling.availableBytes());
     }
 
     private void spillToFile(ByteBuf piece) throws IOException {
         if (writePosition
-                > (ceiling.bytes() == 0 ? MACHINE_MEMORY_LIMIT.bytes() : FILE_TO_CEILING_RATIO_MAX * ceiling.bytes())) {
+                > (ceiling.bytes() == 0
+                        ? MACHINE_MEMORY_LIMIT.limitBytes()
+                        : FILE_TO_CEILING_RATIO_MAX * ceiling.bytes())) {
             throw new IOException("the file has reached %d bytes".formatted(writePosition));
         }
         long end = writePosition;

@@ -28,7 +28,7 @@ final class RdbPositions {
 
     /// Called when the start has loaded all files, and has set the position of the journal.
     void onStartupLoadDone() {
-        resetGenerationAtStart = journal.file().resetGeneration();
+        resetGenerationAtStart = journal.file().journalResetCount();
     }
 
     /// The position in the file that the start has loaded. It is null if there is none, if it is from another node or
@@ -37,8 +37,8 @@ final class RdbPositions {
     SavedPosition loadedPositionIfOwn() {
         var found = loadedPosition;
         return found != null
-                        && found.isWrittenBy(positionOwner.get())
-                        && resetGenerationAtStart == journal.file().resetGeneration()
+                        && found.isWrittenByNodeAndShard(positionOwner.get())
+                        && resetGenerationAtStart == journal.file().journalResetCount()
                 ? found
                 : null;
     }
@@ -48,7 +48,7 @@ final class RdbPositions {
     void resumeJournalAtLoadedPosition() {
         var found = loadedPosition;
         if (found != null && found.nodeAndShardId().equals(positionOwner.get())) {
-            journal.resetTo(found.offset(), found.epochs());
+            journal.resetTo(found.journalOffset(), found.epochs());
             journal.startRecording();
         }
     }
@@ -58,7 +58,7 @@ final class RdbPositions {
     boolean isUnchangedBase() {
         return loadedPositionIfOwn() != null
                 && journal.end() == 0
-                && journal.epochs().starts().isEmpty();
+                && journal.epochHistory().epochStarts().isEmpty();
     }
 
     /// The position of the present data.
@@ -66,6 +66,6 @@ final class RdbPositions {
         var base = loadedPositionIfOwn();
         return base != null && isUnchangedBase()
                 ? base
-                : new SavedPosition(positionOwner.get(), journal.end(), journal.epochs());
+                : new SavedPosition(positionOwner.get(), journal.end(), journal.epochHistory());
     }
 }

@@ -86,8 +86,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         this.hasResizeHintByDb = new AtomicIntegerArray(keyspace.databaseCount());
         this.compressingWriter =
                 compresses ? new RdbWriter().withInitialBytes(BUFFER_BYTES).withCompression(true) : null;
-        snapshotThreadPart.writer.withCompressibleRanges(compresses);
-        overwrittenRecords.forEachPart(part -> part.writer.withCompressibleRanges(compresses));
+        snapshotThreadPart.writer.withRecordingOfStringRanges(compresses);
+        overwrittenRecords.forEachPart(part -> part.writer.withRecordingOfStringRanges(compresses));
     }
 
     /// Bytes that are being collected.
@@ -149,7 +149,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 writer.writeLittleEndian(expiresAtMs, 8);
             }
             if (savesIdleTime) {
-                writer.writeByte(RdbOpcode.IDLE);
+                writer.writeByte(RdbOpcode.IDLE_SECONDS);
                 writer.writeLength(keyspace.idleSeconds(mark));
             } else if (savesFrequency) {
                 writer.writeByte(RdbOpcode.LFU_FREQUENCY);
@@ -178,7 +178,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             }
             unfinishedPart = null;
             selectedDatabase = NO_DATABASE;
-            return writer.takePiece();
+            return writer.extractPiece();
         }
 
         void close() {
@@ -202,9 +202,9 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         var writer = snapshotThreadPart.writer.withVersion(version, nowMs);
         writer.writeHeader();
         if (base != null) {
-            writer.writeByte(RdbOpcode.AUX);
-            writer.writePlainString(utf8Slice(Rewrite.AUX_FIELD_NAME));
-            writer.writePlainString(utf8Slice(base.auxFieldValue()));
+            writer.writeByte(RdbOpcode.AUX_FIELD);
+            writer.writePlainString(utf8Slice(Rewrite.RDB_AUX_FIELD_NAME));
+            writer.writePlainString(utf8Slice(base.rdbAuxFieldValue()));
         }
         writeAuxField("redis-ver", redisVersion);
         writeAuxField("redis-bits", "64");
@@ -215,14 +215,14 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             writeAuxField(SavedPosition.AUX_FIELD_NAME, position);
         }
         for (var library : libraries) {
-            writer.writeByte(RdbOpcode.FUNCTION);
+            writer.writeByte(RdbOpcode.FUNCTION_LIBRARY);
             writer.writePlainString(library);
         }
     }
 
     private void writeAuxField(String name, String value) {
         var writer = snapshotThreadPart.writer;
-        writer.writeByte(RdbOpcode.AUX);
+        writer.writeByte(RdbOpcode.AUX_FIELD);
         writer.writeString(utf8Slice(name));
         writer.writeString(utf8Slice(value));
     }
@@ -254,7 +254,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     @Override
     public void writeTrailer() {
-        snapshotThreadPart.writer.writeByte(RdbOpcode.END);
+        snapshotThreadPart.writer.writeByte(RdbOpcode.END_OF_FILE);
     }
 
     @Override

@@ -115,17 +115,17 @@ public final class Recovery implements AutoCloseable {
     }
 
     private @Nullable AofLoadResult loadAofOrRdb(Replay.Compaction compaction) throws IOException {
-        TemporaryFile.deleteAbandoned(disk, appendOnlyFile.config().directory());
+        TemporaryFile.deleteAbandoned(disk, appendOnlyFile.config().dataDirectory());
         var snapshot = snapshotConfig.get();
-        if (!appendOnlyFile.config().isAppendOnly()) {
+        if (!appendOnlyFile.config().isAofEnabled()) {
             new OutdatedMark(appendOnlyFile.config(), disk).writeOrWarn(shardId.get());
-            if (disk.exists(snapshot.path())) {
+            if (disk.exists(snapshot.rdbPath())) {
                 loader.loadRdb(snapshot, keyspace);
                 rdbPositions.resumeJournalAtLoadedPosition();
             }
             return null;
         }
-        var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, snapshot.path());
+        var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, snapshot.rdbPath());
         var base = upgrade.createBaseFromOldFiles();
         if (base != null) {
             LOG.log(Level.INFO, "There is no append-only file yet: {0} becomes its base", base);
@@ -144,7 +144,7 @@ public final class Recovery implements AutoCloseable {
             LOG.warning("The append-only file is from before this node has joined its present master");
             loaded = loaded.withoutEpochHistory();
         }
-        journal.resetTo(loaded.endPosition(), loaded.epochs());
+        journal.resetTo(loaded.endPosition(), loaded.epochHistory());
         outdatedAofEndPosition = loaded.mayLackRecentWrites() ? loaded.endPosition() : -1;
         if (loaded.commandCount() > 0) {
             rdbPositions.setLoadedPosition(null); // the data is no longer that of the base
@@ -212,18 +212,18 @@ public final class Recovery implements AutoCloseable {
     }
 
     public RespSnapshotEncoder newRespEncoder() {
-        return new RespSnapshotEncoder(appendOnlyFile.config().directory(), MemoryCeiling.PROCESS);
+        return new RespSnapshotEncoder(appendOnlyFile.config().dataDirectory(), MemoryCeiling.PROCESS);
     }
 
     /// A temporary file for the commands of a snapshot.
     public ReceivedCommands newReceivedCommands() throws IOException {
         return new ReceivedCommands(
-                disk, TemporaryFile.tempPathIn(appendOnlyFile.config().directory(), "full-sync-", "aof"));
+                disk, TemporaryFile.tempPathIn(appendOnlyFile.config().dataDirectory(), "full-sync-", "aof"));
     }
 
     /// The path for an RDB file from a master.
     public Path receivedRdbPath() {
-        return TemporaryFile.tempPathIn(appendOnlyFile.config().directory(), "master-", "rdb");
+        return TemporaryFile.tempPathIn(appendOnlyFile.config().dataDirectory(), "master-", "rdb");
     }
 
     /// Writes what was appended, and calls fsync.

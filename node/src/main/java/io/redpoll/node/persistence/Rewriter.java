@@ -124,7 +124,8 @@ public final class Rewriter implements AutoCloseable {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
-                    new Object[] {Long.toString(writer.totalBytes()), Long.toString(writer.bytesAfterLastRewrite())});
+                    new Object[] {Long.toString(writer.totalFileBytes()), Long.toString(writer.bytesAfterLastRewrite())
+                    });
             requestRewrite();
         }
     }
@@ -140,7 +141,7 @@ public final class Rewriter implements AutoCloseable {
     /// series of them would use up the disk's inodes. The pause grows by a second with each of them.
     public boolean isRateLimited() {
         var writer = recovery.appendOnlyFile().writer();
-        int leftoverFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
+        int leftoverFiles = writer == null ? 0 : writer.incrementalFileCount() - 1; // also those from before a restart
         int extraFailures = Math.max(consecutiveUnfinishedRewrites.get(), leftoverFiles) - UNFINISHED_REWRITES_MAX;
         return extraFailures > 0 && monotonicClock.nowNs() - startedAtNs < TimeUnit.SECONDS.toNanos(extraFailures);
     }
@@ -201,7 +202,7 @@ public final class Rewriter implements AutoCloseable {
     public void completeRewriteAfterFullSync(Rewrite rewrite) {
         markRunning();
         try {
-            var content = rewrite.isRdb() ? newRdbEncoder() : recovery.newRespEncoder();
+            var content = rewrite.usesRdbFormat() ? newRdbEncoder() : recovery.newRespEncoder();
             var snapshot = snapshots.begin(content, () -> writeBaseHeader(content, rewrite));
             backgroundExecutor.execute(() -> runToCompletion(() -> writeAndCommitBase(rewrite, content, snapshot)));
         } catch (RuntimeException e) {
@@ -244,7 +245,7 @@ public final class Rewriter implements AutoCloseable {
         return new RdbSnapshotEncoder(
                 keyspace,
                 evictionPolicy.get(),
-                now.compresses(),
+                now.usesCompression(),
                 RdbVersion.AUTO,
                 now.directory(),
                 MemoryCeiling.PROCESS);
@@ -279,10 +280,10 @@ public final class Rewriter implements AutoCloseable {
             snapshot.cancel();
         }
         var sum = new RdbFileWriter.Checksum(
-                rewrite.isRdb() && snapshotConfig.get().usesChecksums());
+                rewrite.usesRdbFormat() && snapshotConfig.get().usesChecksums());
         try {
             boolean isComplete = snapshots.writeSnapshot(
-                    snapshot, encoder, piece -> sum.write(piece, rewrite.baseFileChannel()), true);
+                    snapshot, encoder, piece -> sum.updateAndWrite(piece, rewrite.baseFileChannel()), true);
             if (!isComplete) {
                 var reason = isCancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
                 if (!recovery.appendOnlyFile().fileContainsAllData()) {
@@ -290,7 +291,7 @@ public final class Rewriter implements AutoCloseable {
                 }
                 throw new IllegalStateException(reason);
             }
-            if (rewrite.isRdb()) {
+            if (rewrite.usesRdbFormat()) {
                 sum.writeChecksum(rewrite.baseFileChannel());
             }
             rewrite.commit();

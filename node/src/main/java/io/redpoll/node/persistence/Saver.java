@@ -163,12 +163,12 @@ public final class Saver implements AutoCloseable {
             return;
         }
         for (var point : config.get().savePoints()) {
-            if (changes >= point.changes()
+            if (changes >= point.changeCountMin()
                     && changes > 0
-                    && nowNs - lastSavedAtNs > TimeUnit.SECONDS.toNanos(point.seconds())) {
+                    && nowNs - lastSavedAtNs > TimeUnit.SECONDS.toNanos(point.elapsedSecondsMin())) {
                 if (tryStartBackgroundSave(() -> {})) {
                     LOG.log(Level.INFO, "{0} changes in {1} seconds. Saving...", new Object[] {
-                        Long.toString(changes), Integer.toString(point.seconds())
+                        Long.toString(changes), Integer.toString(point.elapsedSecondsMin())
                     });
                 }
                 return;
@@ -345,7 +345,7 @@ public final class Saver implements AutoCloseable {
         var countersAtStart = new Saved[1];
         var version = settings.rdbVersion();
         try (var rdb = newEncoder(settings, version);
-                var file = new RdbFileWriter(disk, temporary, settings.path(), settings.usesChecksums())) {
+                var file = new RdbFileWriter(disk, temporary, settings.rdbPath(), settings.usesChecksums())) {
             var snapshot = snapshots.begin(rdb, () -> {
                 var saved = journalPosition
                         .get()
@@ -378,7 +378,7 @@ public final class Saver implements AutoCloseable {
         return new RdbSnapshotEncoder(
                 keyspace,
                 evictionPolicy.get(),
-                settings.compresses(),
+                settings.usesCompression(),
                 version,
                 settings.directory(),
                 MemoryCeiling.PROCESS);
@@ -408,7 +408,7 @@ public final class Saver implements AutoCloseable {
                 throw new IOException("the disk has too little room");
             }
         }
-        return saveCopy(prefix, settings.fileName(), isCancelled);
+        return saveCopy(prefix, settings.rdbFileName(), isCancelled);
     }
 
     private @Nullable Path saveCopy(String prefix, String suffix, BooleanSupplier isCancelled)
@@ -542,7 +542,7 @@ public final class Saver implements AutoCloseable {
                 if (isCancelled.getAsBoolean()) {
                     snapshot.cancel();
                 }
-                sum.write(piece, file);
+                sum.updateAndWrite(piece, file);
             };
             isComplete = snapshots.writeSnapshot(snapshot, rdb, pieces, true);
             if (isComplete) {
@@ -583,7 +583,9 @@ public final class Saver implements AutoCloseable {
 
     private void updateWriteRefusal(boolean failed) {
         var settings = config.get();
-        if (failed && settings.stopsWritesOnError() && !settings.savePoints().isEmpty()) {
+        if (failed
+                && settings.stopsWritesOnSaveError()
+                && !settings.savePoints().isEmpty()) {
             servingState.addRestrictions(ServingState.SAVE_FAILED);
         } else {
             servingState.liftRestrictions(ServingState.SAVE_FAILED);

@@ -167,7 +167,7 @@ final class TrackingTable {
         synchronized (slabCacheLock) {
             var cache = slabCache;
             if (cache == null) {
-                cache = slab.openCache();
+                cache = slab.openThreadCache();
                 slabCache = cache;
             }
             return cache.allocate(bytes);

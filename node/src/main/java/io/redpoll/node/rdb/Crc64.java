@@ -9,20 +9,21 @@ public final class Crc64 {
     private static final int BYTES_PER_STEP = 8;
 
     /// For each position and byte value: how a byte that is this many positions before the end changes the checksum.
-    private static final long[][] TABLES = new long[BYTES_PER_STEP][256];
+    private static final long[][] LOOKUP_TABLES = new long[BYTES_PER_STEP][256];
 
     static {
         for (int i = 0; i < 256; i++) {
-            long rest = i;
+            long remainder = i;
             for (int bit = 0; bit < 8; bit++) {
-                rest = (rest & 1) != 0 ? (rest >>> 1) ^ POLYNOMIAL : rest >>> 1;
+                remainder = (remainder & 1) != 0 ? (remainder >>> 1) ^ POLYNOMIAL : remainder >>> 1;
             }
-            TABLES[0][i] = rest;
+            LOOKUP_TABLES[0][i] = remainder;
         }
-        for (int place = 1; place < BYTES_PER_STEP; place++) {
+        for (int tableIndex = 1; tableIndex < BYTES_PER_STEP; tableIndex++) {
             for (int i = 0; i < 256; i++) {
-                long before = TABLES[place - 1][i];
-                TABLES[place][i] = TABLES[0][(int) before & 0xff] ^ (before >>> 8);
+                long previousTableValue = LOOKUP_TABLES[tableIndex - 1][i];
+                LOOKUP_TABLES[tableIndex][i] =
+                        LOOKUP_TABLES[0][(int) previousTableValue & 0xff] ^ (previousTableValue >>> 8);
             }
         }
     }
@@ -31,23 +32,23 @@ public final class Crc64 {
 
     /// Continues the checksum `crc` with bytes outside the heap; begin with 0.
     public static long update(long crc, long address, long length) {
-        long rest = crc;
-        long at = address;
-        long end = address + length;
-        for (; at + BYTES_PER_STEP <= end; at += BYTES_PER_STEP) {
-            long mixed = rest ^ Memory.getLong(at);
-            rest = TABLES[7][(int) mixed & 0xff]
-                    ^ TABLES[6][(int) (mixed >>> 8) & 0xff]
-                    ^ TABLES[5][(int) (mixed >>> 16) & 0xff]
-                    ^ TABLES[4][(int) (mixed >>> 24) & 0xff]
-                    ^ TABLES[3][(int) (mixed >>> 32) & 0xff]
-                    ^ TABLES[2][(int) (mixed >>> 40) & 0xff]
-                    ^ TABLES[1][(int) (mixed >>> 48) & 0xff]
-                    ^ TABLES[0][(int) (mixed >>> 56)];
+        long remainder = crc;
+        long nextAddress = address;
+        long endAddress = address + length;
+        for (; nextAddress + BYTES_PER_STEP <= endAddress; nextAddress += BYTES_PER_STEP) {
+            long remainderXorInput = remainder ^ Memory.getLong(nextAddress);
+            remainder = LOOKUP_TABLES[7][(int) remainderXorInput & 0xff]
+                    ^ LOOKUP_TABLES[6][(int) (remainderXorInput >>> 8) & 0xff]
+                    ^ LOOKUP_TABLES[5][(int) (remainderXorInput >>> 16) & 0xff]
+                    ^ LOOKUP_TABLES[4][(int) (remainderXorInput >>> 24) & 0xff]
+                    ^ LOOKUP_TABLES[3][(int) (remainderXorInput >>> 32) & 0xff]
+                    ^ LOOKUP_TABLES[2][(int) (remainderXorInput >>> 40) & 0xff]
+                    ^ LOOKUP_TABLES[1][(int) (remainderXorInput >>> 48) & 0xff]
+                    ^ LOOKUP_TABLES[0][(int) (remainderXorInput >>> 56)];
         }
-        for (; at < end; at++) {
-            rest = TABLES[0][(int) (rest ^ Memory.getByte(at)) & 0xff] ^ (rest >>> 8);
+        for (; nextAddress < endAddress; nextAddress++) {
+            remainder = LOOKUP_TABLES[0][(int) (remainder ^ Memory.getByte(nextAddress)) & 0xff] ^ (remainder >>> 8);
         }
-        return rest;
+        return remainder;
     }
 }

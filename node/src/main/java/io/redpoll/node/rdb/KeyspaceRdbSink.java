@@ -23,12 +23,12 @@ public final class KeyspaceRdbSink implements RdbSink {
     private final boolean preservesStreamChunks;
     private Slice key = new Slice();
     private long expiresAtMs = Strings.NO_EXPIRY;
-    private int currentType = Type.NONE;
+    private int currentValueType = Type.NONE;
 
     // Whether the RDB data of the current stream says how many entries each group has read.
     private boolean hasEntriesReadCounter;
-    private @Nullable StreamGroup group;
-    private @Nullable StreamConsumer consumer;
+    private @Nullable StreamGroup currentGroup;
+    private @Nullable StreamConsumer currentConsumer;
 
     /// The names of a stream's chunk whose first entry comes next.
     private @Nullable SharedNames chunkFieldNames;
@@ -44,7 +44,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     /// Streams get new chunks, because a client could make those of a payload so long that searches in them are slow.
-    public static KeyspaceRdbSink forPayload(Access access) {
+    public static KeyspaceRdbSink forDumpPayload(Access access) {
         return new KeyspaceRdbSink(access, false);
     }
 
@@ -55,12 +55,12 @@ public final class KeyspaceRdbSink implements RdbSink {
         access.requireRoomUnderLoadLimit(newKey.length());
         key = newKey;
         expiresAtMs = newExpiryMs;
-        currentType = Type.NONE;
+        currentValueType = Type.NONE;
     }
 
     /// Called after the last element.
     public void endValue() {
-        switch (currentType) {
+        switch (currentValueType) {
             case Type.HASH -> access.hashes().finishChanges(Event.RESTORE);
             case Type.LIST -> access.lists().finishChanges(Event.RESTORE);
             case Type.SET -> access.sets().finishChanges(Event.RESTORE);
@@ -69,22 +69,22 @@ public final class KeyspaceRdbSink implements RdbSink {
             case Type.NONE -> {}
             default -> access.moduleValues().reportChange(key, Event.RESTORE);
         }
-        if (expiresAtMs != Strings.NO_EXPIRY && currentType != Type.NONE) {
+        if (expiresAtMs != Strings.NO_EXPIRY && currentValueType != Type.NONE) {
             access.keys().expireSilently(key, expiresAtMs);
         }
     }
 
     /// Whether this is the first element of the value.
-    private boolean beginIfFirstElement(int type) {
-        if (currentType == type) {
+    private boolean beginValueIfFirstElement(int type) {
+        if (currentValueType == type) {
             return false;
         }
-        replaceOldValue(type);
+        deleteOldValueAndSetType(type);
         return true;
     }
 
-    private void replaceOldValue(int type) {
-        currentType = type;
+    private void deleteOldValueAndSetType(int type) {
+        currentValueType = type;
         access.keys().deleteSilently(key);
     }
 
@@ -97,7 +97,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onHashField(Slice field, Slice value, long fieldExpiresAtMs) {
         access.requireRoomUnderLoadLimit((long) field.length() + value.length());
-        if (beginIfFirstElement(Type.HASH)) {
+        if (beginValueIfFirstElement(Type.HASH)) {
             access.hashes().openForWrite(key);
         }
         access.hashes().put(field, value);
@@ -109,7 +109,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onSetMember(Slice member) {
         access.requireRoomUnderLoadLimit(member.length());
-        if (beginIfFirstElement(Type.SET)) {
+        if (beginValueIfFirstElement(Type.SET)) {
             access.sets().openForWrite(key);
         }
         access.sets().add(member);
@@ -118,7 +118,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onListElement(Slice element) {
         access.requireRoomUnderLoadLimit(element.length());
-        if (beginIfFirstElement(Type.LIST)) {
+        if (beginValueIfFirstElement(Type.LIST)) {
             access.lists().openForWrite(key);
         }
         access.lists().push(false, element);
@@ -127,7 +127,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onSortedSetMember(Slice member, double score) {
         access.requireRoomUnderLoadLimit(member.length());
-        if (beginIfFirstElement(Type.SORTED_SET)) {
+        if (beginValueIfFirstElement(Type.SORTED_SET)) {
             access.sortedSets().openForWrite(key);
         }
         access.sortedSets().loadMember(member, score);
@@ -137,9 +137,9 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onModuleValue(RdbModuleValue value) throws RdbException {
         access.requireRoomUnderLoadLimit(value.memoryBytes());
         var values = access.moduleValues();
-        long root = value.load(values.cache());
-        replaceOldValue(value.type().typeCode());
-        values.createKey(key, value.type(), root);
+        long rootAddress = value.loadAndReturnRootAddress(values.cache());
+        deleteOldValueAndSetType(value.type().typeCode());
+        values.createKey(key, value.type(), rootAddress);
     }
 
     @Override
@@ -148,44 +148,44 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
+    public void onStreamEntry(StreamId id, IntFunction<Slice> fieldsAndValues, int fieldCount) {
         // The append-only file may get the entry as one XADD, whose arguments must fit into the heap at the next start.
-        if (2L * pairs + XADD_LEADING_ARGUMENTS > RespLimits.FROM_MASTER.argumentsMax()) {
+        if (2L * fieldCount + XADD_LEADING_ARGUMENTS > RespLimits.FROM_MASTER.argumentsMax()) {
             access.refuseIfApplyingMasterData();
         }
-        long bytes = 0;
-        for (int i = 0; i < 2 * pairs; i++) {
-            bytes += words.apply(i).length();
+        long entryBytes = 0;
+        for (int i = 0; i < 2 * fieldCount; i++) {
+            entryBytes += fieldsAndValues.apply(i).length();
         }
-        access.requireRoomUnderLoadLimit(bytes);
-        createStream();
+        access.requireRoomUnderLoadLimit(entryBytes);
+        createStreamIfAbsent();
         if (preservesStreamChunks) {
-            access.streams().loadEntry(id, words, pairs, chunkFieldNames);
+            access.streams().loadEntry(id, fieldsAndValues, fieldCount, chunkFieldNames);
         } else {
-            access.streams().append(id, words, 0, pairs);
+            access.streams().append(id, fieldsAndValues, 0, fieldCount);
         }
         chunkFieldNames = null;
     }
 
-    private void createStream() {
-        if (beginIfFirstElement(Type.STREAM)) {
+    private void createStreamIfAbsent() {
+        if (beginValueIfFirstElement(Type.STREAM)) {
             access.streams().openForWrite(key);
             access.streams().createEmptyStream();
         }
     }
 
     @Override
-    public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean hasEntriesRead) {
-        createStream(); // if the stream has no entries
-        access.streams().setMetadata(last, added, deleted);
+    public void onStreamMetadata(StreamId lastId, StreamId maxDeletedId, long entriesAdded, boolean hasEntriesRead) {
+        createStreamIfAbsent(); // if the stream has no entries
+        access.streams().setMetadata(lastId, entriesAdded, maxDeletedId);
         hasEntriesReadCounter = hasEntriesRead;
     }
 
     @Override
-    public void onProducerSettings(int seconds, int idsMax, long added, long duplicates) {
+    public void onProducerSettings(int retentionSeconds, int idsPerProducerMax, long idsAdded, long duplicateCount) {
         var ids = access.streams().producerIds();
-        ids.setRetention(seconds, idsMax);
-        ids.setCounters(added, duplicates);
+        ids.setRetention(retentionSeconds, idsPerProducerMax);
+        ids.setCounters(idsAdded, duplicateCount);
     }
 
     @Override
@@ -195,9 +195,9 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void onProducerId(Slice id, StreamId entry) {
-        access.requireRoomUnderLoadLimit(id.length());
-        access.streams().producerIds().add(id, entry);
+    public void onIdempotencyId(Slice idempotencyId, StreamId entryId) {
+        access.requireRoomUnderLoadLimit(idempotencyId.length());
+        access.streams().producerIds().add(idempotencyId, entryId);
     }
 
     @Override
@@ -206,35 +206,36 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void onConsumerGroup(Slice name, StreamId delivered, long read) {
+    public void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead) {
         access.requireRoomUnderLoadLimit(name.length());
         var stream = access.streams();
         stream.groups()
                 .create(
                         name,
-                        delivered,
-                        hasEntriesReadCounter ? read : stream.content().entriesAddedUpTo(delivered));
-        group = stream.content().findGroup(name);
+                        lastDeliveredId,
+                        hasEntriesReadCounter ? entriesRead : stream.content().entriesAddedUpTo(lastDeliveredId));
+        currentGroup = stream.content().findGroup(name);
     }
 
     @Override
-    public void onConsumer(Slice name, long seenMs, long activeMs) {
+    public void onConsumer(Slice name, long seenAtMs, long activeAtMs) {
         access.requireRoomUnderLoadLimit(name.length());
-        consumer = access.streams().groups().createConsumer(Objects.requireNonNull(group), name, seenMs);
-        consumer.setActiveTimeMs(activeMs);
+        currentConsumer =
+                access.streams().groups().createConsumer(Objects.requireNonNull(currentGroup), name, seenAtMs);
+        currentConsumer.setActiveTimeMs(activeAtMs);
     }
 
     @Override
-    public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
+    public void onPendingEntry(StreamId id, long deliveredAtMs, long deliveryCount) {
         access.requireRoomUnderLoadLimit(0);
         access.streams()
                 .groups()
                 .recordDelivery(
-                        Objects.requireNonNull(group),
-                        Objects.requireNonNull(consumer),
+                        Objects.requireNonNull(currentGroup),
+                        Objects.requireNonNull(currentConsumer),
                         id.ms(),
                         id.seq(),
-                        deliveredMs,
-                        deliveries);
+                        deliveredAtMs,
+                        deliveryCount);
     }
 }

@@ -7,15 +7,15 @@ import java.util.concurrent.TimeUnit;
 public final class LoadProgress {
     private static final LoadProgress NONE = new LoadProgress(0, 0);
 
-    private final long beganMs;
-    private final long beganNs = System.nanoTime();
+    private final long startedAtMs;
+    private final long startedAtNs = System.nanoTime();
     private final long totalBytes;
     private volatile long loadedBytes;
     private volatile long keysLoaded;
     private volatile long keysExpired;
 
-    public LoadProgress(long beganMs, long totalBytes) {
-        this.beganMs = beganMs;
+    public LoadProgress(long startedAtMs, long totalBytes) {
+        this.startedAtMs = startedAtMs;
         this.totalBytes = totalBytes;
     }
 
@@ -23,10 +23,10 @@ public final class LoadProgress {
         return NONE;
     }
 
-    void update(long bytesNow, long keysNow, long keysExpiredNow) {
-        keysLoaded = keysNow;
-        keysExpired = keysExpiredNow;
-        loadedBytes = bytesNow;
+    void update(long newLoadedBytes, long newKeysLoaded, long newKeysExpired) {
+        keysLoaded = newKeysLoaded;
+        keysExpired = newKeysExpired;
+        loadedBytes = newLoadedBytes;
     }
 
     public long keysLoaded() {
@@ -39,20 +39,22 @@ public final class LoadProgress {
     }
 
     /// 0 to 100.
-    public double percent() {
+    public double loadedPercent() {
         return totalBytes == 0 ? 0 : 100.0 * loadedBytes / totalBytes;
     }
 
     /// The fields of INFO during loading (server.c, genRedisInfoString).
     public void writeInfoFields(InfoLines to) {
-        long elapsedMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
-        long done = loadedBytes;
-        long etaSeconds = done == 0 ? 1 : Math.max(0, (totalBytes - done) * elapsedMs / done / 1000);
-        to.line("loading_start_time", beganMs / 1000);
-        to.line("loading_total_bytes", totalBytes);
-        to.line("loading_rdb_used_mem", 0);
-        to.line("loading_loaded_bytes", done);
-        to.line("loading_loaded_perc", percent(), 2);
-        to.line("loading_eta_seconds", etaSeconds);
+        long elapsedMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAtNs));
+        long loadedBytesNow = loadedBytes;
+        long etaSeconds = loadedBytesNow == 0
+                ? 1
+                : Math.max(0, (totalBytes - loadedBytesNow) * elapsedMs / loadedBytesNow / 1000);
+        to.addField("loading_start_time", startedAtMs / 1000);
+        to.addField("loading_total_bytes", totalBytes);
+        to.addField("loading_rdb_used_mem", 0);
+        to.addField("loading_loaded_bytes", loadedBytesNow);
+        to.addField("loading_loaded_perc", loadedPercent(), 2);
+        to.addField("loading_eta_seconds", etaSeconds);
     }
 }

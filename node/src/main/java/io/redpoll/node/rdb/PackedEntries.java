@@ -23,7 +23,7 @@ final class PackedEntries {
     private Format format = Format.LISTPACK;
     private long startAddress;
     private long endAddress;
-    private int declaredCount;
+    private int declaredEntryCount;
 
     private long nextAddress;
     private int entriesRead;
@@ -31,20 +31,20 @@ final class PackedEntries {
     /// Begins before the first entry of a block.
     ///
     /// @throws RdbException if the block's header is wrong
-    PackedEntries open(Format newFormat, Slice block) throws RdbException {
+    PackedEntries open(Format newFormat, Slice packedBlock) throws RdbException {
         format = newFormat;
-        nextAddress = block.address();
-        endAddress = nextAddress + block.length();
-        declaredCount = COUNT_UNKNOWN;
+        nextAddress = packedBlock.address();
+        endAddress = nextAddress + packedBlock.length();
+        declaredEntryCount = COUNT_UNKNOWN;
         if (format == Format.ZIPMAP) {
             consumeBytes(1);
         } else {
-            long header = consumeBytes(format == Format.LISTPACK ? LISTPACK_HEADER_BYTES : ZIPLIST_HEADER_BYTES);
-            if (Memory.getInt(header) != block.length()) {
+            long headerAddress = consumeBytes(format == Format.LISTPACK ? LISTPACK_HEADER_BYTES : ZIPLIST_HEADER_BYTES);
+            if (Memory.getInt(headerAddress) != packedBlock.length()) {
                 throw corruptDataError();
             }
             if (format == Format.LISTPACK) {
-                declaredCount = Memory.getShort(header + 4) & 0xffff;
+                declaredEntryCount = Memory.getShort(headerAddress + 4) & 0xffff;
             }
         }
         startAddress = nextAddress;
@@ -57,7 +57,7 @@ final class PackedEntries {
         format = other.format;
         startAddress = other.nextAddress;
         endAddress = other.endAddress;
-        declaredCount = COUNT_UNKNOWN;
+        declaredEntryCount = COUNT_UNKNOWN;
         restart();
         return this;
     }
@@ -83,7 +83,8 @@ final class PackedEntries {
         if ((Memory.getByte(nextAddress) & 0xff) != END_MARKER) {
             return true;
         }
-        if (nextAddress + 1 != endAddress || (declaredCount != COUNT_UNKNOWN && declaredCount != entriesRead)) {
+        if (nextAddress + 1 != endAddress
+                || (declaredEntryCount != COUNT_UNKNOWN && declaredEntryCount != entriesRead)) {
             throw corruptDataError();
         }
         return false;
@@ -91,84 +92,84 @@ final class PackedEntries {
 
     /// Reads the next entry; a number is converted to text.
     ///
-    /// @param into holds the entry, until it is used to read another string
+    /// @param decodeBuffer holds the entry, until it is used to read another string
     /// @throws RdbException if there is no next entry, or it is damaged
-    Slice next(RdbString into) throws RdbException {
+    Slice next(RdbString decodeBuffer) throws RdbException {
         if (!hasNext()) {
             throw corruptDataError();
         }
         entriesRead++;
         return switch (format) {
-            case LISTPACK -> readListpackEntry(into);
-            case ZIPLIST -> readZiplistEntry(into);
-            case ZIPMAP -> readZipmapEntry(into);
+            case LISTPACK -> readListpackEntry(decodeBuffer);
+            case ZIPLIST -> readZiplistEntry(decodeBuffer);
+            case ZIPMAP -> readZipmapEntry(decodeBuffer);
         };
     }
 
     /// Like [#next], for an entry that must be a whole number.
-    long nextNumber(RdbString into) throws RdbException {
-        var text = next(into);
+    long nextNumber(RdbString decodeBuffer) throws RdbException {
+        var text = next(decodeBuffer);
         if (!text.isLong()) {
             throw corruptDataError();
         }
         return text.toLong();
     }
 
-    private Slice readListpackEntry(RdbString into) throws RdbException {
-        long entry = nextAddress;
+    private Slice readListpackEntry(RdbString decodeBuffer) throws RdbException {
+        long entryAddress = nextAddress;
         int encoding = readByte();
-        var value = readListpackValue(into, encoding);
-        consumeBytes(BackLength.bytes(nextAddress - entry));
+        var value = readListpackValue(decodeBuffer, encoding);
+        consumeBytes(BackLength.bytes(nextAddress - entryAddress));
         return value;
     }
 
-    private Slice readListpackValue(RdbString into, int encoding) throws RdbException {
+    private Slice readListpackValue(RdbString decodeBuffer, int encoding) throws RdbException {
         if (encoding < 0x80) {
-            return into.formatNumber(encoding);
+            return decodeBuffer.formatNumber(encoding);
         }
         if (encoding < 0xc0) {
-            return readString(into, encoding & 63);
+            return readString(decodeBuffer, encoding & 63);
         }
         if (encoding < 0xe0) {
-            return into.formatNumber(((encoding << 27) >> 19) | readByte());
+            return decodeBuffer.formatNumber(((encoding << 27) >> 19) | readByte());
         }
         if (encoding < 0xf0) {
-            return readString(into, ((encoding & 15) << 8) | readByte());
+            return readString(decodeBuffer, ((encoding & 15) << 8) | readByte());
         }
         return switch (encoding) {
-            case 0xf0 -> readString(into, Memory.getInt(consumeBytes(4)));
-            case 0xf1 -> into.formatNumber(Memory.getShort(consumeBytes(2)));
-            case 0xf2 -> into.formatNumber(readInt24());
-            case 0xf3 -> into.formatNumber(Memory.getInt(consumeBytes(4)));
-            case 0xf4 -> into.formatNumber(Memory.getLong(consumeBytes(8)));
+            case 0xf0 -> readString(decodeBuffer, Memory.getInt(consumeBytes(4)));
+            case 0xf1 -> decodeBuffer.formatNumber(Memory.getShort(consumeBytes(2)));
+            case 0xf2 -> decodeBuffer.formatNumber(readInt24());
+            case 0xf3 -> decodeBuffer.formatNumber(Memory.getInt(consumeBytes(4)));
+            case 0xf4 -> decodeBuffer.formatNumber(Memory.getLong(consumeBytes(8)));
             default -> throw corruptDataError();
         };
     }
 
-    private Slice readZiplistEntry(RdbString into) throws RdbException {
-        boolean isLong = readByte() == 254; // the length of the previous entry
-        if (isLong) {
+    private Slice readZiplistEntry(RdbString decodeBuffer) throws RdbException {
+        boolean hasLongPreviousLength = readByte() == 254; // the length of the previous entry
+        if (hasLongPreviousLength) {
             consumeBytes(4);
         }
         int encoding = readByte();
         if (encoding < 0x40) {
-            return readString(into, encoding);
+            return readString(decodeBuffer, encoding);
         }
         if (encoding < 0x80) {
-            return readString(into, ((encoding & 63) << 8) | readByte());
+            return readString(decodeBuffer, ((encoding & 63) << 8) | readByte());
         }
         return switch (encoding) {
-            case 0x80 -> readString(into, Integer.reverseBytes(Memory.getInt(consumeBytes(4))));
-            case 0xc0 -> into.formatNumber(Memory.getShort(consumeBytes(2)));
-            case 0xd0 -> into.formatNumber(Memory.getInt(consumeBytes(4)));
-            case 0xe0 -> into.formatNumber(Memory.getLong(consumeBytes(8)));
-            case 0xf0 -> into.formatNumber(readInt24());
-            case 0xfe -> into.formatNumber(Memory.getByte(consumeBytes(1)));
+            case 0x80 -> readString(decodeBuffer, Integer.reverseBytes(Memory.getInt(consumeBytes(4))));
+            case 0xc0 -> decodeBuffer.formatNumber(Memory.getShort(consumeBytes(2)));
+            case 0xd0 -> decodeBuffer.formatNumber(Memory.getInt(consumeBytes(4)));
+            case 0xe0 -> decodeBuffer.formatNumber(Memory.getLong(consumeBytes(8)));
+            case 0xf0 -> decodeBuffer.formatNumber(readInt24());
+            case 0xfe -> decodeBuffer.formatNumber(Memory.getByte(consumeBytes(1)));
             default -> {
                 if (encoding < 0xf1 || encoding > 0xfd) {
                     throw corruptDataError();
                 }
-                yield into.formatNumber(encoding - 0xf1);
+                yield decodeBuffer.formatNumber(encoding - 0xf1);
             }
         };
     }
@@ -176,23 +177,23 @@ final class PackedEntries {
     /// Reads an entry of a zipmap, in which names and values alternate. Each is preceded by its length: one byte,
     /// or the byte 254 followed by four bytes. A value's length is followed by the number of unused bytes after the
     /// value.
-    private Slice readZipmapEntry(RdbString into) throws RdbException {
-        int lead = readByte();
-        int length = lead == 254 ? Memory.getInt(consumeBytes(4)) : lead;
+    private Slice readZipmapEntry(RdbString decodeBuffer) throws RdbException {
+        int firstLengthByte = readByte();
+        int length = firstLengthByte == 254 ? Memory.getInt(consumeBytes(4)) : firstLengthByte;
         boolean isValue = entriesRead % 2 == 0;
-        int unused = isValue ? readByte() : 0;
-        var value = readString(into, length);
-        consumeBytes(unused);
+        int paddingBytes = isValue ? readByte() : 0;
+        var value = readString(decodeBuffer, length);
+        consumeBytes(paddingBytes);
         return value;
     }
 
-    private Slice readString(RdbString into, int length) throws RdbException {
-        return into.wrap(consumeBytes(length), length);
+    private Slice readString(RdbString decodeBuffer, int length) throws RdbException {
+        return decodeBuffer.viewOf(consumeBytes(length), length);
     }
 
     private int readInt24() throws RdbException {
-        long bytes = consumeBytes(3);
-        return (Memory.getByte(bytes + 2) << 16) | (Memory.getShort(bytes) & 0xffff);
+        long numberAddress = consumeBytes(3);
+        return (Memory.getByte(numberAddress + 2) << 16) | (Memory.getShort(numberAddress) & 0xffff);
     }
 
     private int readByte() throws RdbException {
@@ -204,9 +205,9 @@ final class PackedEntries {
         if (length < 0 || length > endAddress - nextAddress) {
             throw corruptDataError();
         }
-        long here = nextAddress;
+        long consumedAddress = nextAddress;
         nextAddress += length;
-        return here;
+        return consumedAddress;
     }
 
     private static RdbException corruptDataError() {

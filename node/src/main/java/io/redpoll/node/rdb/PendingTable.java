@@ -25,10 +25,10 @@ final class PendingTable implements AutoCloseable {
     private static final long ENTRIES_MAX = Integer.MAX_VALUE / ROW_BYTES * (long) ENTRIES_PER_ROW;
 
     private final RdbReader reader;
-    private final RdbString tableBuffer = new RdbString();
-    private long tableAddress;
+    private final RdbString indexBuffer = new RdbString();
+    private long indexAddress;
     private long entryCount;
-    private long assignedCount;
+    private long assignedEntryCount;
 
     // The entry that was read last.
     private long deliveredAtMs;
@@ -39,26 +39,26 @@ final class PendingTable implements AutoCloseable {
     }
 
     /// Reads the list of a group; returns false if it is too long or not in order.
-    boolean readPendingEntries() throws RdbException {
+    boolean tryIndexPendingEntries() throws RdbException {
         entryCount = reader.readCount();
-        assignedCount = 0;
+        assignedEntryCount = 0;
         if (entryCount > Math.min(reader.remainingBytes() / ENTRY_BYTES_MIN, ENTRIES_MAX)) {
             return false;
         }
-        tableAddress = tableBuffer
-                .reserve((int) Math.ceilDiv(entryCount, ENTRIES_PER_ROW) * ROW_BYTES)
+        indexAddress = indexBuffer
+                .reserveBuffer((int) Math.ceilDiv(entryCount, ENTRIES_PER_ROW) * ROW_BYTES)
                 .address();
-        var last = StreamId.MIN;
+        var previousId = StreamId.MIN;
         for (long i = 0; i < entryCount; i++) {
             if (i % ENTRIES_PER_ROW == 0) {
                 Memory.putLong(rowAddress(i / ENTRIES_PER_ROW), reader.position());
                 Memory.putLong(rowAddress(i / ENTRIES_PER_ROW) + ASSIGNED_BITS_OFFSET, 0);
             }
             var id = readEntry();
-            if (i > 0 && !id.isAfter(last)) {
+            if (i > 0 && !id.isAfter(previousId)) {
                 return false;
             }
-            last = id;
+            previousId = id;
         }
         return true;
     }
@@ -79,10 +79,10 @@ final class PendingTable implements AutoCloseable {
     /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer. Leaves the
     /// reader where it was.
     boolean tryAssignToConsumer(StreamId id) throws RdbException {
-        long position = reader.position();
-        boolean isTaken = entryCount > 0 && tryAssignInRow(id, findRow(id));
-        reader.seek(position);
-        return isTaken;
+        long savedPosition = reader.position();
+        boolean isAssigned = entryCount > 0 && tryAssignInRow(id, findRow(id));
+        reader.seek(savedPosition);
+        return isAssigned;
     }
 
     /// The last run that does not begin after this id, or else the first one.
@@ -101,13 +101,13 @@ final class PendingTable implements AutoCloseable {
         return low;
     }
 
-    private boolean tryAssignInRow(StreamId id, long run) throws RdbException {
-        reader.seek(Memory.getLong(rowAddress(run)));
-        long taken = Memory.getLong(rowAddress(run) + ASSIGNED_BITS_OFFSET);
-        for (int i = 0; i < Math.min(ENTRIES_PER_ROW, entryCount - run * ENTRIES_PER_ROW); i++) {
-            if (readEntry().equals(id) && (taken & 1L << i) == 0) {
-                Memory.putLong(rowAddress(run) + ASSIGNED_BITS_OFFSET, taken | 1L << i);
-                assignedCount++;
+    private boolean tryAssignInRow(StreamId id, long rowIndex) throws RdbException {
+        reader.seek(Memory.getLong(rowAddress(rowIndex)));
+        long assignedBits = Memory.getLong(rowAddress(rowIndex) + ASSIGNED_BITS_OFFSET);
+        for (int i = 0; i < Math.min(ENTRIES_PER_ROW, entryCount - rowIndex * ENTRIES_PER_ROW); i++) {
+            if (readEntry().equals(id) && (assignedBits & 1L << i) == 0) {
+                Memory.putLong(rowAddress(rowIndex) + ASSIGNED_BITS_OFFSET, assignedBits | 1L << i);
+                assignedEntryCount++;
                 return true;
             }
         }
@@ -123,16 +123,16 @@ final class PendingTable implements AutoCloseable {
         return deliveryCount < 0 ? Long.MAX_VALUE : deliveryCount; // unsigned in the file
     }
 
-    boolean isAllAssigned() {
-        return assignedCount == entryCount;
+    boolean hasConsumerForEveryEntry() {
+        return assignedEntryCount == entryCount;
     }
 
-    private long rowAddress(long run) {
-        return tableAddress + ROW_BYTES * run;
+    private long rowAddress(long rowIndex) {
+        return indexAddress + ROW_BYTES * rowIndex;
     }
 
     @Override
     public void close() {
-        tableBuffer.close();
+        indexBuffer.close();
     }
 }

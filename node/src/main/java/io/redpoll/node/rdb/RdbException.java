@@ -5,7 +5,7 @@ public final class RdbException extends Exception {
     private static final long serialVersionUID = 1;
 
     private long position = -1;
-    private long entryStart = -1;
+    private long entryStartPosition = -1;
 
     RdbException(String message) {
         super(message);
@@ -18,7 +18,7 @@ public final class RdbException extends Exception {
     RdbException withPosition(long errorPosition, long entryPosition) {
         if (position < 0) {
             position = errorPosition;
-            entryStart = entryPosition;
+            entryStartPosition = entryPosition;
         }
         return this;
     }
@@ -29,7 +29,7 @@ public final class RdbException extends Exception {
     }
 
     /// The position where the entry begins; −1 if unknown.
-    long entryStart() {
-        return entryStart;
+    long entryStartPosition() {
+        return entryStartPosition;
     }
 }

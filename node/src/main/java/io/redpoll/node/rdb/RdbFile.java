@@ -17,23 +17,23 @@ import java.nio.file.Path;
 /// one thread.
 public final class RdbFile implements AutoCloseable {
     /// A DUMP payload ends with the version of the format (2 bytes) and a checksum (8 bytes).
-    public static final int PAYLOAD_FOOTER_BYTES = 10;
+    public static final int DUMP_FOOTER_BYTES = 10;
 
     private static final int COPY_BUFFER_BYTES = 64 << 10;
 
     /// Receives the contents of a file, in their order.
     public interface Visitor {
         /// The source text of a library of functions.
-        void onLibrary(byte[] text);
+        void onLibrary(byte[] librarySource);
 
         /// A key and its value, valid until the next one.
         void onEntry(Entry entry);
 
         /// Called for a key or other data that only a Redis module can read.
         ///
-        /// @param type the name of the module's type, 9 characters
+        /// @param moduleTypeName the name of the module's type, 9 characters
         /// @return true to skip the data; false (the default) to fail reading the file
-        default boolean skipsModuleData(String type) {
+        default boolean skipsModuleData(String moduleTypeName) {
             return false;
         }
     }
@@ -52,7 +52,7 @@ public final class RdbFile implements AutoCloseable {
 
     /// A key with its value and metadata.
     public final class Entry {
-        private final int version;
+        private final int rdbVersion;
         private final NativeBytes footerBytes = new NativeBytes();
         private final RdbReader reader;
         private int database;
@@ -63,8 +63,8 @@ public final class RdbFile implements AutoCloseable {
         private long typePosition;
         private long valuePosition;
 
-        private Entry(int version, RdbReader reader) {
-            this.version = version;
+        private Entry(int rdbVersion, RdbReader reader) {
+            this.rdbVersion = rdbVersion;
             this.reader = reader;
         }
 
@@ -106,8 +106,9 @@ public final class RdbFile implements AutoCloseable {
         /// @throws IOException if the value is damaged
         public long valueDigest() throws IOException {
             var digest = new ValueDigest();
-            try (var value = new RdbReader(mappedFile.address() + valuePosition, reader.position() - valuePosition)) {
-                value.readValue(Memory.getByte(mappedFile.address() + typePosition) & 0xff, digest);
+            try (var valueReader =
+                    new RdbReader(mappedFile.address() + valuePosition, reader.position() - valuePosition)) {
+                valueReader.readValue(Memory.getByte(mappedFile.address() + typePosition) & 0xff, digest);
             } catch (RdbException e) {
                 throw new IOException(
                         "%s is damaged: in the value at byte %d: %s".formatted(path, valuePosition, e.getMessage()), e);
@@ -115,52 +116,52 @@ public final class RdbFile implements AutoCloseable {
             return digest.value();
         }
 
-        /// How long the [payload][#writePayload(OutputStream)] is.
-        public long payloadBytes() {
-            return 1 + reader.position() - valuePosition + PAYLOAD_FOOTER_BYTES;
+        /// How long the [payload][#writeDumpPayload(OutputStream)] is.
+        public long dumpPayloadBytes() {
+            return 1 + reader.position() - valuePosition + DUMP_FOOTER_BYTES;
         }
 
         /// Writes the value in the format of DUMP and RESTORE, in several parts if it is large.
-        public void writePayload(OutputStream out) throws IOException {
-            long end = reader.position();
-            var footer = ByteBuffer.allocate(PAYLOAD_FOOTER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-            footer.putShort((short) version);
-            long sum = Crc64.update(0, mappedFile.address() + typePosition, 1);
-            sum = Crc64.update(sum, mappedFile.address() + valuePosition, end - valuePosition);
-            sum = Crc64.update(sum, footerBytes.copyOf(footer.array()).address(), Short.BYTES);
-            footer.putLong(sum);
+        public void writeDumpPayload(OutputStream out) throws IOException {
+            long endPosition = reader.position();
+            var footer = ByteBuffer.allocate(DUMP_FOOTER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+            footer.putShort((short) rdbVersion);
+            long crc = Crc64.update(0, mappedFile.address() + typePosition, 1);
+            crc = Crc64.update(crc, mappedFile.address() + valuePosition, endPosition - valuePosition);
+            crc = Crc64.update(crc, footerBytes.copyOf(footer.array()).address(), Short.BYTES);
+            footer.putLong(crc);
             out.write(Memory.getByte(mappedFile.address() + typePosition));
-            var part = new byte[(int) Math.min(COPY_BUFFER_BYTES, end - valuePosition)];
-            for (long at = valuePosition; at < end; at += part.length) {
-                int length = (int) Math.min(part.length, end - at);
-                MemorySegment.copy(mappedFile, ValueLayout.JAVA_BYTE, at, part, 0, length);
-                out.write(part, 0, length);
+            var copyBuffer = new byte[(int) Math.min(COPY_BUFFER_BYTES, endPosition - valuePosition)];
+            for (long copyPosition = valuePosition; copyPosition < endPosition; copyPosition += copyBuffer.length) {
+                int length = (int) Math.min(copyBuffer.length, endPosition - copyPosition);
+                MemorySegment.copy(mappedFile, ValueLayout.JAVA_BYTE, copyPosition, copyBuffer, 0, length);
+                out.write(copyBuffer, 0, length);
             }
             out.write(footer.array());
         }
 
         /// Returns false, and stops before the value, if that belongs to a module type that the node lacks.
-        private boolean tryRead(int firstByte) throws RdbException {
+        private boolean tryReadEntry(int firstByte) throws RdbException {
             expiresAtMs = 0;
             idleSeconds = -1;
             lfuFrequency = -1;
-            int code = firstByte;
-            while (RdbPartLoader.isKeyMetadataOpcode(code)) {
-                switch (code) {
+            int opcode = firstByte;
+            while (RdbPartLoader.isKeyMetadataOpcode(opcode)) {
+                switch (opcode) {
                     case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(1, reader.readLongLE());
                     case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(1, reader.readIntLE() * 1000L);
-                    case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
+                    case RdbOpcode.IDLE_SECONDS -> idleSeconds = reader.readCount();
                     default -> lfuFrequency = reader.readByte();
                 }
-                code = reader.readByte();
+                opcode = reader.readByte();
             }
             typePosition = reader.position() - 1;
             key = reader.readKey();
             valuePosition = reader.position();
-            if (reader.isUnsupportedModule(code)) {
+            if (reader.isUnsupportedModule(opcode)) {
                 return false;
             }
-            reader.skipValue(code);
+            reader.skipValue(opcode);
             return true;
         }
     }
@@ -169,10 +170,10 @@ public final class RdbFile implements AutoCloseable {
     ///
     /// @throws IOException if the file is damaged, or has unsupported data
     public void read(Visitor visitor) throws IOException {
-        long end = readRdbPreamble(visitor);
-        if (end < mappedFile.byteSize()) {
+        long endPosition = readRdbPreamble(visitor);
+        if (endPosition < mappedFile.byteSize()) {
             throw new IOException("%s is damaged: at byte %d: there is more data after the end of the file's content"
-                    .formatted(path, end));
+                    .formatted(path, endPosition));
         }
     }
 
@@ -182,20 +183,20 @@ public final class RdbFile implements AutoCloseable {
     public long readRdbPreamble(Visitor visitor) throws IOException {
         var reader = new RdbReader(mappedFile.address(), mappedFile.byteSize());
         try (reader) {
-            int version = RdbHeader.readVersion(mappedFile.address(), reader);
-            var entry = new Entry(version, reader);
-            for (int code = reader.readByte(); code != RdbOpcode.END; code = reader.readByte()) {
-                switch (code) {
+            int rdbVersion = RdbHeader.readVersion(mappedFile.address(), reader);
+            var entry = new Entry(rdbVersion, reader);
+            for (int opcode = reader.readByte(); opcode != RdbOpcode.END_OF_FILE; opcode = reader.readByte()) {
+                switch (opcode) {
                     case RdbOpcode.SELECT_DATABASE -> entry.database = (int) reader.readCount();
                     case RdbOpcode.RESIZE_DATABASE -> {
                         reader.readCount();
                         reader.readCount();
                     }
-                    case RdbOpcode.AUX -> {
+                    case RdbOpcode.AUX_FIELD -> {
                         reader.skipString();
                         reader.skipString();
                     }
-                    case RdbOpcode.FUNCTION -> visitor.onLibrary(reader.readLibrarySource());
+                    case RdbOpcode.FUNCTION_LIBRARY -> visitor.onLibrary(reader.readLibrarySource());
                     case RdbOpcode.SLOT_INFO -> {
                         reader.readCount();
                         reader.readCount();
@@ -204,7 +205,7 @@ public final class RdbFile implements AutoCloseable {
                     case RdbOpcode.MODULE_AUX -> skipModuleData(reader, visitor);
                     case RdbOpcode.FUNCTION_PRE_GA -> throw new RdbException("it contains data that no node can load");
                     default -> {
-                        if (entry.tryRead(code)) {
+                        if (entry.tryReadEntry(opcode)) {
                             visitor.onEntry(entry);
                         } else {
                             skipModuleData(reader, visitor);
@@ -212,7 +213,7 @@ public final class RdbFile implements AutoCloseable {
                     }
                 }
             }
-            if (RdbHeader.hasChecksum(version)) {
+            if (RdbHeader.hasChecksum(rdbVersion)) {
                 verifyChecksum(reader);
             }
             return reader.position();
@@ -223,17 +224,17 @@ public final class RdbFile implements AutoCloseable {
     }
 
     private static void skipModuleData(RdbReader reader, Visitor visitor) throws RdbException {
-        var type = reader.readModuleName();
-        if (!visitor.skipsModuleData(type)) {
-            throw new RdbException("it holds data of the module type '" + type + "', which no node can load");
+        var moduleTypeName = reader.readModuleName();
+        if (!visitor.skipsModuleData(moduleTypeName)) {
+            throw new RdbException("it holds data of the module type '" + moduleTypeName + "', which no node can load");
         }
         reader.skipModuleData();
     }
 
     private void verifyChecksum(RdbReader reader) throws RdbException {
-        long content = reader.position();
+        long checksummedBytes = reader.position();
         long storedChecksum = reader.readLongLE();
-        if (storedChecksum != 0 && storedChecksum != Crc64.update(0, mappedFile.address(), content)) {
+        if (storedChecksum != 0 && storedChecksum != Crc64.update(0, mappedFile.address(), checksummedBytes)) {
             throw new RdbException("its checksum is wrong");
         }
     }

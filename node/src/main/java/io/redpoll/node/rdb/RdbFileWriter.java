@@ -17,19 +17,19 @@ public final class RdbFileWriter implements AutoCloseable {
 
     private final Disk disk;
     private final Path temporaryPath;
-    private final Path path;
-    private final Disk.DiskFile file;
+    private final Path finalPath;
+    private final Disk.DiskFile temporaryFile;
     private final Checksum checksum;
     private long unsyncedBytes;
     private boolean isComplete;
 
-    /// @param path the name of the complete file
-    public RdbFileWriter(Disk disk, Path temporaryPath, Path path, boolean writesChecksum) throws IOException {
+    /// @param finalPath the name of the complete file
+    public RdbFileWriter(Disk disk, Path temporaryPath, Path finalPath, boolean writesChecksum) throws IOException {
         this.disk = disk;
         this.temporaryPath = temporaryPath;
-        this.path = path;
+        this.finalPath = finalPath;
         this.checksum = new Checksum(writesChecksum);
-        this.file = disk.createForBackup(temporaryPath, path);
+        this.temporaryFile = disk.createForBackup(temporaryPath, finalPath);
     }
 
     /// The running checksum of the pieces that are written; stays 0 if checksums are disabled.
@@ -42,43 +42,43 @@ public final class RdbFileWriter implements AutoCloseable {
         }
 
         /// Writes a piece to the file, and adds it to the checksum.
-        public void write(ByteBuf piece, WritableByteChannel to) throws IOException {
+        public void updateAndWrite(ByteBuf rdbChunk, WritableByteChannel channel) throws IOException {
             if (isEnabled) {
-                crc = Crc64.update(crc, piece.memoryAddress() + piece.readerIndex(), piece.readableBytes());
+                crc = Crc64.update(crc, rdbChunk.memoryAddress() + rdbChunk.readerIndex(), rdbChunk.readableBytes());
             }
-            writeAll(piece.nioBuffer(), to);
+            writeAll(rdbChunk.nioBuffer(), channel);
         }
 
         /// Writes the checksum itself.
-        public void writeChecksum(WritableByteChannel to) throws IOException {
+        public void writeChecksum(WritableByteChannel channel) throws IOException {
             var bytes = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-            writeAll(bytes.putLong(crc).flip(), to);
+            writeAll(bytes.putLong(crc).flip(), channel);
         }
 
-        private static void writeAll(ByteBuffer bytes, WritableByteChannel to) throws IOException {
+        private static void writeAll(ByteBuffer bytes, WritableByteChannel channel) throws IOException {
             while (bytes.hasRemaining()) {
-                to.write(bytes);
+                channel.write(bytes);
             }
         }
     }
 
-    public void write(ByteBuf piece) throws IOException {
-        checksum.write(piece, file);
-        unsyncedBytes += piece.readableBytes();
+    public void write(ByteBuf rdbChunk) throws IOException {
+        checksum.updateAndWrite(rdbChunk, temporaryFile);
+        unsyncedBytes += rdbChunk.readableBytes();
         if (unsyncedBytes >= FSYNC_INTERVAL_BYTES) {
-            file.sync();
+            temporaryFile.sync();
             unsyncedBytes = 0;
         }
     }
 
     /// Completes the file and renames it, replacing any older file; durable when this returns.
     public void syncAndRename() throws IOException {
-        checksum.writeChecksum(file);
-        file.sync();
-        file.close();
-        disk.rename(temporaryPath, path);
+        checksum.writeChecksum(temporaryFile);
+        temporaryFile.sync();
+        temporaryFile.close();
+        disk.rename(temporaryPath, finalPath);
         isComplete = true;
-        var directory = path.toAbsolutePath().getParent();
+        var directory = finalPath.toAbsolutePath().getParent();
         if (directory != null) {
             disk.syncDirectory(directory);
         }
@@ -87,7 +87,7 @@ public final class RdbFileWriter implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (!isComplete) {
-            file.close();
+            temporaryFile.close();
             disk.delete(temporaryPath);
         }
     }

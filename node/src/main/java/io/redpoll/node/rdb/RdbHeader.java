@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 public final class RdbHeader {
     private static final String REDIS_MAGIC = "REDIS";
     private static final String VALKEY_MAGIC = "VALKEY";
-    private static final int BYTES = 9;
+    private static final int HEADER_BYTES = 9;
 
     /// The range of format versions that belong to neither Redis nor Valkey.
     private static final int UNKNOWN_VERSION_MIN = 14;
@@ -24,8 +24,9 @@ public final class RdbHeader {
     }
 
     /// Whether bytes begin as an RDB file does.
-    public static boolean isPresentAt(long address, long size) {
-        return size >= BYTES && (startsWith(address, REDIS_MAGIC) || startsWith(address, VALKEY_MAGIC));
+    public static boolean isPresentAt(long address, long availableBytes) {
+        return availableBytes >= HEADER_BYTES
+                && (startsWith(address, REDIS_MAGIC) || startsWith(address, VALKEY_MAGIC));
     }
 
     /// Reads the header, and returns the version.
@@ -33,16 +34,16 @@ public final class RdbHeader {
     /// @param address the address of the reader's first byte
     /// @throws RdbException if there is no header, or if its version is not supported
     static int readVersion(long address, RdbReader reader) throws RdbException {
-        reader.skip(BYTES);
-        if (!isPresentAt(address, BYTES)) {
+        reader.skip(HEADER_BYTES);
+        if (!isPresentAt(address, HEADER_BYTES)) {
             throw new RdbException("it is not an RDB file");
         }
-        int magic = startsWith(address, VALKEY_MAGIC) ? VALKEY_MAGIC.length() : REDIS_MAGIC.length();
-        var digits = readText(address + magic, BYTES - magic);
-        if (!digits.matches("[0-9]+")) {
+        int magicLength = startsWith(address, VALKEY_MAGIC) ? VALKEY_MAGIC.length() : REDIS_MAGIC.length();
+        var versionDigits = readText(address + magicLength, HEADER_BYTES - magicLength);
+        if (!versionDigits.matches("[0-9]+")) {
             throw new RdbException("the version of the format is not a number");
         }
-        int version = Integer.parseInt(digits);
+        int version = Integer.parseInt(versionDigits);
         if (version < 1
                 || version > RdbType.READABLE_VERSION_MAX
                 || (version >= UNKNOWN_VERSION_MIN && version <= UNKNOWN_VERSION_MAX)) {

@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /// once. The calling thread must not hold a slot lock.
 public final class RdbLoad {
     private static final Logger LOG = Logger.getLogger(RdbLoad.class.getName());
-    private static final long CHECKSUM_STEP_BYTES = 1 << 20;
+    private static final long CHECKSUM_INTERVAL_BYTES = 1 << 20;
 
     /// Receives the source text of each library of functions, before the rest of the file is read.
     @FunctionalInterface
     public interface LibrarySink {
-        void accept(byte[] text) throws IOException;
+        void accept(byte[] librarySource) throws IOException;
     }
 
     private final Path path;
@@ -30,40 +30,40 @@ public final class RdbLoad {
     private final long nowMs;
     private final boolean verifiesChecksum;
     private final LoadProgress progress;
-    private final RdbLoaders loaders;
+    private final RdbLoaders parallelLoaders;
 
-    private int version;
+    private int rdbVersion;
     private long checksum;
     private long checksummedBytes;
-    private int database;
-    private String replicationDatabase = "0";
+    private int currentDatabase;
+    private String replicationDatabaseText = "0";
     private @Nullable SavedPosition savedPosition;
     private BooleanSupplier isCancelled = () -> false;
 
     /// Entries that were found and are not loaded yet.
-    private @Nullable RdbPart pendingPart;
+    private @Nullable RdbPart partBeingScanned;
 
     /// @param path the file, for error messages
     /// @param fileAddress the address of the file's bytes
-    /// @param dropsExpired whether expired keys are left out
+    /// @param dropsExpiredKeys whether expired keys are left out
     /// @param verifiesChecksum whether the file's checksum is checked
     public RdbLoad(
             Path path,
             long fileAddress,
-            long size,
+            long fileBytes,
             Keyspace keyspace,
             long nowMs,
-            boolean dropsExpired,
+            boolean dropsExpiredKeys,
             boolean verifiesChecksum,
             LoadProgress progress) {
         this.path = path;
         this.fileAddress = fileAddress;
-        this.reader = new RdbReader(fileAddress, size);
+        this.reader = new RdbReader(fileAddress, fileBytes);
         this.keyspace = keyspace;
         this.nowMs = nowMs;
         this.verifiesChecksum = verifiesChecksum;
         this.progress = progress;
-        this.loaders = new RdbLoaders(fileAddress, keyspace, nowMs, dropsExpired);
+        this.parallelLoaders = new RdbLoaders(fileAddress, keyspace, nowMs, dropsExpiredKeys);
     }
 
     /// Makes the load fail as soon as a condition is true, which is checked about once for each MB.
@@ -76,47 +76,52 @@ public final class RdbLoad {
     /// @return the size of the file including its checksum; other data may follow it
     /// @throws IOException if the file is damaged, or has data that cannot be loaded; the message names the byte
     ///     and says what to do
-    public long loadFile(LibrarySink libraries) throws IOException {
-        long at = 0;
+    public long loadFile(LibrarySink librarySink) throws IOException {
+        long entryStartPosition = 0;
         try {
-            version = RdbHeader.readVersion(fileAddress, reader);
+            rdbVersion = RdbHeader.readVersion(fileAddress, reader);
             while (true) {
-                at = reader.position();
-                int code = reader.readByte();
-                if (code == RdbOpcode.END) {
+                entryStartPosition = reader.position();
+                int opcode = reader.readByte();
+                if (opcode == RdbOpcode.END_OF_FILE) {
                     break;
                 }
-                if (startsEntry(code)) {
-                    scanEntry(code);
+                if (startsEntry(opcode)) {
+                    addEntryToPart(opcode);
                 } else {
-                    loadPart();
-                    handleOpcode(code, libraries);
+                    submitScannedPart();
+                    handleOpcode(opcode, librarySink);
                     requireNotCancelled();
                 }
-                if (reader.position() - checksummedBytes >= CHECKSUM_STEP_BYTES) {
+                if (reader.position() - checksummedBytes >= CHECKSUM_INTERVAL_BYTES) {
                     updateChecksum(reader.position());
-                    progress.update(checksummedBytes, loaders.keysLoaded(), loaders.expiredKeysSkipped());
+                    progress.update(
+                            checksummedBytes, parallelLoaders.keysLoaded(), parallelLoaders.expiredKeysSkipped());
                 }
             }
-            loadPart();
+            submitScannedPart();
             verifyChecksum();
-            loaders.awaitAllParts();
-            if (loaders.emptyKeysSkipped() > 0) {
+            parallelLoaders.awaitAllParts();
+            if (parallelLoaders.emptyKeysSkipped() > 0) {
                 LOG.log(
                         Level.WARNING,
                         "Skipped {0} keys whose collection has no elements in the RDB file, as Redis does",
-                        Long.toString(loaders.emptyKeysSkipped()));
+                        Long.toString(parallelLoaders.emptyKeysSkipped()));
             }
-            progress.update(reader.position(), loaders.keysLoaded(), loaders.expiredKeysSkipped());
+            progress.update(reader.position(), parallelLoaders.keysLoaded(), parallelLoaders.expiredKeysSkipped());
         } catch (RdbException e) {
-            var located = e.withPosition(reader.position(), at);
+            var errorWithPosition = e.withPosition(reader.position(), entryStartPosition);
             throw new IOException(
                     "%s cannot be loaded: at byte %d, in what begins at byte %d: %s. Restore it from a copy, or see what redis-check-rdb says of it."
-                            .formatted(path, located.position(), located.entryStart(), e.getMessage()),
+                            .formatted(
+                                    path,
+                                    errorWithPosition.position(),
+                                    errorWithPosition.entryStartPosition(),
+                                    e.getMessage()),
                     e);
         } finally {
             reader.close();
-            loaders.close();
+            parallelLoaders.close();
         }
         return reader.position();
     }
@@ -127,27 +132,27 @@ public final class RdbLoad {
         return savedPosition;
     }
 
-    private void handleOpcode(int code, LibrarySink libraries) throws IOException, RdbException {
-        switch (code) {
+    private void handleOpcode(int opcode, LibrarySink librarySink) throws IOException, RdbException {
+        switch (opcode) {
             case RdbOpcode.SELECT_DATABASE -> selectDatabase(reader.readCount());
             case RdbOpcode.RESIZE_DATABASE -> {
                 // Each slot has a table of its own, and these totals do not say how the keys are distributed.
                 reader.readCount();
                 reader.readCount();
             }
-            case RdbOpcode.AUX -> handleAuxField(reader.readAuxText(), reader.readAuxText());
+            case RdbOpcode.AUX_FIELD -> handleAuxField(reader.readAuxText(), reader.readAuxText());
             case RdbOpcode.SLOT_INFO -> {
                 for (int i = 0; i < 3; i++) {
                     reader.readCount();
                 }
             }
-            case RdbOpcode.FUNCTION -> libraries.accept(reader.readLibrarySource());
+            case RdbOpcode.FUNCTION_LIBRARY -> librarySink.accept(reader.readLibrarySource());
             case RdbOpcode.FUNCTION_PRE_GA ->
                 throw new RdbException("it holds a function as only release candidates of Redis 7.0 wrote it");
             case RdbOpcode.MODULE_AUX ->
                 throw new RdbException(
                         "it holds data of the module '" + reader.readModuleName() + "', which is not supported");
-            default -> throw new AssertionError(code);
+            default -> throw new AssertionError(opcode);
         }
     }
 
@@ -156,23 +161,24 @@ public final class RdbLoad {
     ///
     /// @throws IOException if there is no such database here
     public int replicationDatabase() throws IOException {
-        int number = replicationDatabase.matches("[0-9]{1,9}") ? Integer.parseInt(replicationDatabase) : -1;
-        if (number < 0 || number >= keyspace.databaseCount()) {
+        int databaseNumber =
+                replicationDatabaseText.matches("[0-9]{1,9}") ? Integer.parseInt(replicationDatabaseText) : -1;
+        if (databaseNumber < 0 || databaseNumber >= keyspace.databaseCount()) {
             throw new IOException("the master writes to a database that does not exist here (databases)");
         }
-        return number;
+        return databaseNumber;
     }
 
-    private static boolean startsEntry(int code) {
-        return code < RdbOpcode.SLOT_INFO || RdbPartLoader.isKeyMetadataOpcode(code);
+    private static boolean startsEntry(int opcode) {
+        return opcode < RdbOpcode.SLOT_INFO || RdbPartLoader.isKeyMetadataOpcode(opcode);
     }
 
-    private void selectDatabase(long number) throws RdbException {
-        if (number >= keyspace.databaseCount()) {
-            throw new RdbException("it has keys in database " + number + ", and there are " + keyspace.databaseCount()
-                    + " here (databases)");
+    private void selectDatabase(long databaseNumber) throws RdbException {
+        if (databaseNumber >= keyspace.databaseCount()) {
+            throw new RdbException("it has keys in database " + databaseNumber + ", and there are "
+                    + keyspace.databaseCount() + " here (databases)");
         }
-        database = (int) number;
+        currentDatabase = (int) databaseNumber;
     }
 
     private void handleAuxField(String name, String text) {
@@ -180,19 +186,20 @@ public final class RdbLoad {
             case "redis-ver" -> LOG.log(Level.INFO, "Loading RDB produced by version {0}", text);
             case "valkey-ver" -> LOG.log(Level.INFO, "Loading RDB produced by Valkey version {0}", text);
             case "ctime" -> logFileAge(text);
-            case "repl-stream-db" -> replicationDatabase = text;
+            case "repl-stream-db" -> replicationDatabaseText = text;
             case SavedPosition.AUX_FIELD_NAME -> {
                 savedPosition = SavedPosition.parse(text);
-                loaders.keepExpiredKeys(); // replicas have these keys, too, and must be told when they are deleted
+                parallelLoaders
+                        .keepExpiredKeys(); // replicas have these keys, too, and must be told when they are deleted
             }
             default -> {}
         }
     }
 
-    private void logFileAge(String text) {
+    private void logFileAge(String creationTimeText) {
         try {
-            long seconds = nowMs / 1000 - Long.parseLong(text);
-            LOG.log(Level.INFO, "RDB age {0} seconds", Long.toString(Math.max(0, seconds)));
+            long ageSeconds = nowMs / 1000 - Long.parseLong(creationTimeText);
+            LOG.log(Level.INFO, "RDB age {0} seconds", Long.toString(Math.max(0, ageSeconds)));
         } catch (NumberFormatException e) {
             LOG.log(Level.WARNING, "{0} has no valid creation time", path);
         }
@@ -200,26 +207,26 @@ public final class RdbLoad {
 
     /// Skips an entry, which is loaded later together with its neighbours.
     ///
-    /// @param code its first byte, which has been read already
-    private void scanEntry(int code) throws IOException, RdbException {
-        if (pendingPart == null) {
-            pendingPart = new RdbPart(database, reader.position() - 1);
+    /// @param opcode its first byte, which has been read already
+    private void addEntryToPart(int opcode) throws IOException, RdbException {
+        if (partBeingScanned == null) {
+            partBeingScanned = new RdbPart(currentDatabase, reader.position() - 1);
         }
-        int type = code;
+        int type = opcode;
         while (RdbPartLoader.isKeyMetadataOpcode(type)) {
             RdbPartLoader.skipKeyMetadata(type, reader);
             type = reader.readByte();
         }
-        long key = reader.position();
-        long before = reader.decompressedPosition();
+        long keyPosition = reader.position();
+        long decompressedStart = reader.decompressedPosition();
         reader.skipString();
         reader.skipValue(type);
-        pendingPart.addEntry(key, reader.position());
-        boolean isLarge = reader.decompressedPosition() - before > loaders.parallelEntryBytesMax();
-        if (pendingPart.isFull() || isLarge) {
-            loadPart();
+        partBeingScanned.addEntry(keyPosition, reader.position());
+        boolean isLarge = reader.decompressedPosition() - decompressedStart > parallelLoaders.parallelEntryBytesMax();
+        if (partBeingScanned.isFull() || isLarge) {
+            submitScannedPart();
             if (isLarge) {
-                loaders.awaitAllParts();
+                parallelLoaders.awaitAllParts();
             }
             requireNotCancelled();
         }
@@ -231,10 +238,10 @@ public final class RdbLoad {
         }
     }
 
-    private void loadPart() throws RdbException {
-        if (pendingPart != null) {
-            loaders.load(pendingPart);
-            pendingPart = null;
+    private void submitScannedPart() throws RdbException {
+        if (partBeingScanned != null) {
+            parallelLoaders.loadInBackground(partBeingScanned);
+            partBeingScanned = null;
         }
     }
 
@@ -246,7 +253,7 @@ public final class RdbLoad {
     }
 
     private void verifyChecksum() throws RdbException {
-        if (!RdbHeader.hasChecksum(version)) {
+        if (!RdbHeader.hasChecksum(rdbVersion)) {
             return;
         }
         updateChecksum(reader.position());

@@ -26,25 +26,26 @@ final class RdbLoaders implements AutoCloseable {
     private final Queue<RdbPartLoader> idleLoaders = new ConcurrentLinkedQueue<>();
 
     /// One permit for each idle loader.
-    private final Semaphore idlePermits;
+    private final Semaphore idleLoaderPermits;
 
-    private final ExecutorService threads;
+    private final ExecutorService loaderThreads;
     private final AtomicLong keysLoaded = new AtomicLong();
     private final AtomicLong expiredKeysSkipped = new AtomicLong();
     private final AtomicLong emptyKeysSkipped = new AtomicLong();
-    private final AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
+    private final AtomicReference<@Nullable Exception> firstFailure = new AtomicReference<>();
 
-    /// @param address where the file's bytes are
-    /// @param dropsExpired whether expired keys are left out
-    RdbLoaders(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE_CORE_COUNT);
-        for (int i = 0; i < 2 * cores; i++) {
-            allLoaders.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
+    /// @param fileAddress where the file's bytes are
+    /// @param dropsExpiredKeys whether expired keys are left out
+    RdbLoaders(long fileAddress, Keyspace keyspace, long nowMs, boolean dropsExpiredKeys) {
+        int threadCount =
+                Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE_CORE_COUNT);
+        for (int i = 0; i < 2 * threadCount; i++) {
+            allLoaders.add(new RdbPartLoader(fileAddress, keyspace, nowMs, dropsExpiredKeys));
         }
         idleLoaders.addAll(allLoaders);
-        idlePermits = new Semaphore(allLoaders.size());
-        threads = Executors.newFixedThreadPool(
-                cores, Thread.ofPlatform().name("load-", 0).daemon().factory());
+        idleLoaderPermits = new Semaphore(allLoaders.size());
+        loaderThreads = Executors.newFixedThreadPool(
+                threadCount, Thread.ofPlatform().name("load-", 0).daemon().factory());
     }
 
     /// Only one larger entry may be loaded at a time, because each thread checks the memory limit for itself.
@@ -63,21 +64,21 @@ final class RdbLoaders implements AutoCloseable {
     /// Loads a part on another thread; waits while too many are in progress.
     ///
     /// @throws RdbException if an earlier part could not be loaded
-    void load(RdbPart part) throws RdbException {
-        idlePermits.acquireUninterruptibly();
+    void loadInBackground(RdbPart part) throws RdbException {
+        idleLoaderPermits.acquireUninterruptibly();
         var loader = Objects.requireNonNull(idleLoaders.poll());
         throwIfFailed();
-        threads.execute(() -> {
+        loaderThreads.execute(() -> {
             try {
-                long expired = loader.load(part);
-                expiredKeysSkipped.addAndGet(expired);
+                long expiredKeyCount = loader.loadAndCountExpiredKeys(part);
+                expiredKeysSkipped.addAndGet(expiredKeyCount);
                 emptyKeysSkipped.addAndGet(loader.emptyKeysSkipped());
-                keysLoaded.addAndGet(part.entryCount() - expired - loader.emptyKeysSkipped());
+                keysLoaded.addAndGet(part.entryCount() - expiredKeyCount - loader.emptyKeysSkipped());
             } catch (RdbException | RuntimeException e) {
-                failure.compareAndSet(null, e);
+                firstFailure.compareAndSet(null, e);
             } finally {
                 idleLoaders.add(loader);
-                idlePermits.release();
+                idleLoaderPermits.release();
             }
         });
     }
@@ -86,13 +87,13 @@ final class RdbLoaders implements AutoCloseable {
     ///
     /// @throws RdbException if a part could not be loaded
     void awaitAllParts() throws RdbException {
-        idlePermits.acquireUninterruptibly(allLoaders.size());
-        idlePermits.release(allLoaders.size());
+        idleLoaderPermits.acquireUninterruptibly(allLoaders.size());
+        idleLoaderPermits.release(allLoaders.size());
         throwIfFailed();
     }
 
     private void throwIfFailed() throws RdbException {
-        switch (failure.get()) {
+        switch (firstFailure.get()) {
             case RdbException e -> throw e;
             case RuntimeException e -> throw e;
             case null, default -> {}
@@ -116,7 +117,7 @@ final class RdbLoaders implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.close();
+        loaderThreads.close();
         allLoaders.forEach(RdbPartLoader::close);
     }
 }

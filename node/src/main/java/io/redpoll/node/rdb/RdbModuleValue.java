@@ -24,7 +24,7 @@ public final class RdbModuleValue {
         this.stringBuffer = stringBuffer;
         startPosition = reader.position();
         try {
-            memoryBytes = type.validateAndMeasure(new Items());
+            memoryBytes = type.validateAndMeasureBytes(new Items());
         } catch (ModuleDataException e) {
             throw invalidValueError(e);
         }
@@ -43,12 +43,12 @@ public final class RdbModuleValue {
     }
 
     /// Allocates the value, and returns its root.
-    long load(SlabCache cache) throws RdbException {
+    long loadAndReturnRootAddress(SlabCache cache) throws RdbException {
         reader.seek(startPosition);
         try {
-            long root = type.load(new Items(), cache);
+            long rootAddress = type.loadFromRdb(new Items(), cache);
             reader.readCount();
-            return root;
+            return rootAddress;
         } catch (ModuleDataException e) {
             throw invalidValueError(e);
         }
@@ -57,8 +57,8 @@ public final class RdbModuleValue {
     /// Passes on all items.
     void writeTo(ModuleOutput out) throws RdbException {
         reader.seek(startPosition);
-        for (long kind = reader.readCount(); kind != RdbModules.OPCODE_END; kind = reader.readCount()) {
-            switch ((int) kind) {
+        for (long opcode = reader.readCount(); opcode != RdbModules.OPCODE_END; opcode = reader.readCount()) {
+            switch ((int) opcode) {
                 case RdbModules.OPCODE_UNSIGNED -> out.writeUnsigned(reader.readLength());
                 case RdbModules.OPCODE_DOUBLE -> out.writeDouble(Double.longBitsToDouble(reader.readLongLE()));
                 default -> out.writeString(reader.readString(stringBuffer));
@@ -90,12 +90,12 @@ public final class RdbModuleValue {
             return readItem(RdbModules.OPCODE_STRING, () -> reader.readString(stringBuffer));
         }
 
-        private <T> T readItem(int kind, Item<T> item) throws ModuleDataException {
+        private <T> T readItem(int expectedOpcode, Item<T> itemReader) throws ModuleDataException {
             try {
-                if (reader.readCount() != kind) {
+                if (reader.readCount() != expectedOpcode) {
                     throw new ModuleDataException("an item is missing, or has another kind");
                 }
-                return item.read();
+                return itemReader.read();
             } catch (RdbException e) {
                 throw new ModuleDataException(String.valueOf(e.getMessage()));
             }

@@ -28,34 +28,35 @@ final class RdbModules {
     private RdbModules() {}
 
     static long typeId(ModuleType type) {
-        long id = 0;
+        long moduleTypeId = 0;
         for (int i = 0; i < TYPE_NAME_LENGTH; i++) {
-            id = id << 6 | TYPE_NAME_ALPHABET.indexOf(type.name().charAt(i));
+            moduleTypeId =
+                    moduleTypeId << 6 | TYPE_NAME_ALPHABET.indexOf(type.name().charAt(i));
         }
-        return id << VERSION_BITS | type.encodingVersion();
+        return moduleTypeId << VERSION_BITS | type.encodingVersion();
     }
 
-    static String typeName(long id) {
+    static String typeName(long moduleTypeId) {
         var name = new StringBuilder();
         for (int i = 1; i <= TYPE_NAME_LENGTH; i++) {
-            name.append(TYPE_NAME_ALPHABET.charAt((int) (id >>> (Long.SIZE - 6 * i)) & 63));
+            name.append(TYPE_NAME_ALPHABET.charAt((int) (moduleTypeId >>> (Long.SIZE - 6 * i)) & 63));
         }
         return name.toString();
     }
 
     /// The type with this name and version; null if the node has none.
-    static @Nullable ModuleType findType(long id) {
+    static @Nullable ModuleType findType(long moduleTypeId) {
         return Type.moduleTypes().stream()
-                .filter(type -> typeId(type) == id)
+                .filter(type -> typeId(type) == moduleTypeId)
                 .findFirst()
                 .orElse(null);
     }
 
     /// Writes a value, beginning with the number of its type.
-    static void writeValue(ModuleType type, long root, RdbWriter out) {
+    static void writeValue(ModuleType type, long rootAddress, RdbWriter out) {
         out.writeTypeAndKey(RdbType.MODULE);
         out.writeLength(typeId(type));
-        type.save(root, new ModuleOutput() {
+        type.saveToRdb(rootAddress, new ModuleOutput() {
             @Override
             public void writeUnsigned(long value) {
                 out.writeLength(OPCODE_UNSIGNED);
@@ -78,8 +79,8 @@ final class RdbModules {
     }
 
     /// The error for a value whose id has no [#findType(long)].
-    static RdbException unsupportedTypeError(long id) {
+    static RdbException unsupportedTypeError(long moduleTypeId) {
         return new RdbException("it is a value of the module type '%s' in version %d, which is not supported"
-                .formatted(typeName(id), id & ((1 << VERSION_BITS) - 1)));
+                .formatted(typeName(moduleTypeId), moduleTypeId & ((1 << VERSION_BITS) - 1)));
     }
 }

@@ -6,7 +6,7 @@ public final class RdbOpcode {
     static final int SLOT_INFO = 244;
 
     /// A library of functions, as a string.
-    public static final int FUNCTION = 245;
+    public static final int FUNCTION_LIBRARY = 245;
 
     /// A function in the format of release candidates of Redis 7.0.
     static final int FUNCTION_PRE_GA = 246;
@@ -14,13 +14,13 @@ public final class RdbOpcode {
     static final int MODULE_AUX = 247;
 
     /// Followed by a length: the idle time of the next key, in seconds.
-    public static final int IDLE = 248;
+    public static final int IDLE_SECONDS = 248;
 
     /// Followed by a byte: how often the next key is used (its LFU counter).
     public static final int LFU_FREQUENCY = 249;
 
     /// Followed by two strings: the name and the value of a metadata field of the file.
-    public static final int AUX = 250;
+    public static final int AUX_FIELD = 250;
 
     /// Followed by two lengths: the number of keys in the database, and how many of them expire.
     public static final int RESIZE_DATABASE = 251;
@@ -35,7 +35,7 @@ public final class RdbOpcode {
     public static final int SELECT_DATABASE = 254;
 
     /// The end of the file, except for its checksum.
-    public static final int END = 255;
+    public static final int END_OF_FILE = 255;
 
     private RdbOpcode() {}
 }

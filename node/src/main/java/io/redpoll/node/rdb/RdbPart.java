@@ -33,8 +33,8 @@ final class RdbPart {
     /// Adds the entry that begins where the last one ended.
     ///
     /// @param keyPosition position of its key in the file
-    /// @param end position after the entry
-    void addEntry(long keyPosition, long end) {
+    /// @param entryEndPosition position after the entry
+    void addEntry(long keyPosition, long entryEndPosition) {
         if (entryCount == entryOffsets.length) {
             entryOffsets = Arrays.copyOf(entryOffsets, 2 * entryCount);
             keyOffsets = Arrays.copyOf(keyOffsets, 2 * entryCount);
@@ -42,24 +42,24 @@ final class RdbPart {
         entryOffsets[entryCount] = (int) (endPosition - startPosition);
         keyOffsets[entryCount] = (int) (keyPosition - startPosition);
         entryCount++;
-        endPosition = end;
+        endPosition = entryEndPosition;
     }
 
     int entryCount() {
         return entryCount;
     }
 
-    long bytes() {
+    long sizeBytes() {
         return endPosition - startPosition;
     }
 
     /// Where an entry begins, in bytes from the start of the part.
-    int entryOffset(int entry) {
-        return entryOffsets[entry];
+    int entryOffset(int entryIndex) {
+        return entryOffsets[entryIndex];
     }
 
     /// Where an entry's key begins, in bytes from the start of the part.
-    int keyOffset(int entry) {
-        return keyOffsets[entry];
+    int keyOffset(int entryIndex) {
+        return keyOffsets[entryIndex];
     }
 }

@@ -13,14 +13,14 @@ final class RdbPartLoader implements AutoCloseable {
     private final long fileAddress;
     private final Keyspace keyspace;
     private final long nowMs;
-    private volatile boolean dropsExpired;
+    private volatile boolean dropsExpiredKeys;
     private final Access access;
     private final KeyspaceRdbSink sink;
     private final Slice[] prefetchedKeys = new Slice[PREFETCH_BATCH_KEYS];
 
     // The hash and the slot of each key of a part.
-    private final long[] hashes = new long[RdbPart.ENTRIES_MAX];
-    private final int[] slots = new int[RdbPart.ENTRIES_MAX];
+    private final long[] keyHashes = new long[RdbPart.ENTRIES_MAX];
+    private final int[] keySlots = new int[RdbPart.ENTRIES_MAX];
 
     private long expiredKeysSkipped;
     private long emptyKeysSkipped;
@@ -31,12 +31,12 @@ final class RdbPartLoader implements AutoCloseable {
     private int lfuFrequency;
 
     /// @param fileAddress where the file's bytes are
-    /// @param dropsExpired whether expired keys are left out
-    RdbPartLoader(long fileAddress, Keyspace keyspace, long nowMs, boolean dropsExpired) {
+    /// @param dropsExpiredKeys whether expired keys are left out
+    RdbPartLoader(long fileAddress, Keyspace keyspace, long nowMs, boolean dropsExpiredKeys) {
         this.fileAddress = fileAddress;
         this.keyspace = keyspace;
         this.nowMs = nowMs;
-        this.dropsExpired = dropsExpired;
+        this.dropsExpiredKeys = dropsExpiredKeys;
         this.access = keyspace.openAccess();
         this.sink = KeyspaceRdbSink.forFile(access);
         for (int i = 0; i < PREFETCH_BATCH_KEYS; i++) {
@@ -46,48 +46,50 @@ final class RdbPartLoader implements AutoCloseable {
 
     /// From now on, expired keys are loaded, too.
     void keepExpiredKeys() {
-        dropsExpired = false;
+        dropsExpiredKeys = false;
     }
 
     /// Loads all of a part.
     ///
     /// @return how many entries were left out because they had expired
     /// @throws RdbException with the position in the file
-    long load(RdbPart part) throws RdbException {
-        var reader = new RdbReader(fileAddress + part.startPosition, part.bytes());
-        int entry = 0;
+    long loadAndCountExpiredKeys(RdbPart part) throws RdbException {
+        var reader = new RdbReader(fileAddress + part.startPosition, part.sizeBytes());
+        int entryIndex = 0;
         try (reader) {
-            for (; entry < part.entryCount(); entry++) {
-                reader.seek(part.keyOffset(entry));
+            for (; entryIndex < part.entryCount(); entryIndex++) {
+                reader.seek(part.keyOffset(entryIndex));
                 var key = reader.readKey();
-                hashes[entry] = key.hash();
-                slots[entry] = key.slot();
+                keyHashes[entryIndex] = key.hash();
+                keySlots[entryIndex] = key.slot();
             }
             access.beginCommand(part.database, Access.BEFORE_ANY_EXPIRY);
             expiredKeysSkipped = 0;
             emptyKeysSkipped = 0;
-            int slotEnd = 0;
-            for (entry = 0; entry < part.entryCount(); ) {
-                if (entry % PREFETCH_BATCH_KEYS == 0) {
-                    prefetchKeys(part, entry, reader);
+            int sameSlotEndIndex = 0;
+            for (entryIndex = 0; entryIndex < part.entryCount(); ) {
+                if (entryIndex % PREFETCH_BATCH_KEYS == 0) {
+                    prefetchKeys(part, entryIndex, reader);
                 }
-                if (entry == slotEnd) {
-                    slotEnd = endOfEntriesInSameSlot(part, entry);
-                    access.expectKeysInSlot(slotEnd - entry);
+                if (entryIndex == sameSlotEndIndex) {
+                    sameSlotEndIndex = endOfEntriesInSameSlot(part, entryIndex);
+                    access.expectKeysInSlot(sameSlotEndIndex - entryIndex);
                 }
-                int slot = slots[entry];
-                int end = Math.min(slotEnd, entry / PREFETCH_BATCH_KEYS * PREFETCH_BATCH_KEYS + PREFETCH_BATCH_KEYS);
+                int slot = keySlots[entryIndex];
+                int endIndex = Math.min(
+                        sameSlotEndIndex, entryIndex / PREFETCH_BATCH_KEYS * PREFETCH_BATCH_KEYS + PREFETCH_BATCH_KEYS);
                 keyspace.locks().lock(slot);
                 try {
-                    for (; entry < end; entry++) {
-                        loadEntry(entry, reader);
+                    for (; entryIndex < endIndex; entryIndex++) {
+                        loadEntry(entryIndex, reader);
                     }
                 } finally {
                     keyspace.locks().unlock(slot);
                 }
             }
         } catch (RdbException e) {
-            throw e.withPosition(part.startPosition + reader.position(), part.startPosition + part.entryOffset(entry));
+            throw e.withPosition(
+                    part.startPosition + reader.position(), part.startPosition + part.entryOffset(entryIndex));
         }
         return expiredKeysSkipped;
     }
@@ -97,34 +99,36 @@ final class RdbPartLoader implements AutoCloseable {
         return emptyKeysSkipped;
     }
 
-    /// The end index (exclusive) of the run of entries that starts at `first` and is in one slot. Our own files are
-    /// ordered by slot.
-    private int endOfEntriesInSameSlot(RdbPart part, int first) {
-        int end = first + 1;
-        while (end < part.entryCount() && slots[end] == slots[first]) {
-            end++;
+    /// The end index (exclusive) of the run of entries that starts at `firstEntryIndex` and is in one slot. Our
+    /// own files are ordered by slot.
+    private int endOfEntriesInSameSlot(RdbPart part, int firstEntryIndex) {
+        int endIndex = firstEntryIndex + 1;
+        while (endIndex < part.entryCount() && keySlots[endIndex] == keySlots[firstEntryIndex]) {
+            endIndex++;
         }
-        return end;
+        return endIndex;
     }
 
-    private void prefetchKeys(RdbPart part, int first, RdbReader reader) throws RdbException {
-        int count = 0;
-        for (int entry = first; entry < Math.min(part.entryCount(), first + PREFETCH_BATCH_KEYS); entry++) {
-            reader.seek(part.keyOffset(entry));
+    private void prefetchKeys(RdbPart part, int firstEntryIndex, RdbReader reader) throws RdbException {
+        int prefetchCount = 0;
+        for (int entryIndex = firstEntryIndex;
+                entryIndex < Math.min(part.entryCount(), firstEntryIndex + PREFETCH_BATCH_KEYS);
+                entryIndex++) {
+            reader.seek(part.keyOffset(entryIndex));
             if (reader.isNextStringPlain()) {
-                prefetchedKeys[count++].point(readKey(entry, reader));
+                prefetchedKeys[prefetchCount++].point(readKey(entryIndex, reader));
             }
         }
-        access.prefetch(prefetchedKeys, count);
-        reader.seek(part.entryOffset(first));
+        access.prefetch(prefetchedKeys, prefetchCount);
+        reader.seek(part.entryOffset(firstEntryIndex));
     }
 
-    private Slice readKey(int entry, RdbReader reader) throws RdbException {
+    private Slice readKey(int entryIndex, RdbReader reader) throws RdbException {
         var key = reader.readKey();
-        return key.point(key.address(), key.length(), hashes[entry], slots[entry]);
+        return key.point(key.address(), key.length(), keyHashes[entryIndex], keySlots[entryIndex]);
     }
 
-    private void loadEntry(int entry, RdbReader reader) throws RdbException {
+    private void loadEntry(int entryIndex, RdbReader reader) throws RdbException {
         expiresAtMs = Strings.NO_EXPIRY;
         idleSeconds = -1;
         lfuFrequency = -1;
@@ -133,8 +137,8 @@ final class RdbPartLoader implements AutoCloseable {
             readKeyMetadata(type, reader);
             type = reader.readByte();
         }
-        var key = readKey(entry, reader);
-        if (dropsExpired && expiresAtMs != Strings.NO_EXPIRY && expiresAtMs <= nowMs) {
+        var key = readKey(entryIndex, reader);
+        if (dropsExpiredKeys && expiresAtMs != Strings.NO_EXPIRY && expiresAtMs <= nowMs) {
             reader.readValue(type, RdbSink.NO_OP);
             expiredKeysSkipped++;
             return;
@@ -155,29 +159,30 @@ final class RdbPartLoader implements AutoCloseable {
     }
 
     /// Whether this byte begins an attribute of the next entry.
-    static boolean isKeyMetadataOpcode(int code) {
-        return switch (code) {
-            case RdbOpcode.EXPIRES_MS, RdbOpcode.EXPIRES_SECONDS, RdbOpcode.IDLE, RdbOpcode.LFU_FREQUENCY -> true;
+    static boolean isKeyMetadataOpcode(int opcode) {
+        return switch (opcode) {
+            case RdbOpcode.EXPIRES_MS, RdbOpcode.EXPIRES_SECONDS, RdbOpcode.IDLE_SECONDS, RdbOpcode.LFU_FREQUENCY ->
+                true;
             default -> false;
         };
     }
 
     /// Skips the bytes after the first byte of an attribute.
-    static void skipKeyMetadata(int code, RdbReader reader) throws RdbException {
-        switch (code) {
+    static void skipKeyMetadata(int opcode, RdbReader reader) throws RdbException {
+        switch (opcode) {
             case RdbOpcode.EXPIRES_MS -> reader.skip(Long.BYTES);
             case RdbOpcode.EXPIRES_SECONDS -> reader.skip(Integer.BYTES);
-            case RdbOpcode.IDLE -> reader.readCount();
+            case RdbOpcode.IDLE_SECONDS -> reader.readCount();
             default -> reader.skip(1);
         }
     }
 
-    private void readKeyMetadata(int code, RdbReader reader) throws RdbException {
-        switch (code) {
+    private void readKeyMetadata(int opcode, RdbReader reader) throws RdbException {
+        switch (opcode) {
             case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readLongLE());
             case RdbOpcode.EXPIRES_SECONDS ->
                 expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readIntLE() * 1000L);
-            case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
+            case RdbOpcode.IDLE_SECONDS -> idleSeconds = reader.readCount();
             default -> lfuFrequency = reader.readByte();
         }
     }

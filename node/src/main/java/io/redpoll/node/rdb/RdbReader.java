@@ -25,35 +25,35 @@ public final class RdbReader implements AutoCloseable {
     private static final int MEMORY_CHECK_THRESHOLD_BYTES = 1 << 20;
 
     /// The longest text of a score in old files, which store its length in one byte.
-    private static final int SCORE_BYTES_MAX = 255;
+    private static final int SCORE_TEXT_BYTES_MAX = 255;
 
     /// Special lengths of a score: 253 means that it is not a number, the next two that it is infinite.
-    private static final int SCORE_NOT_A_NUMBER = 253;
+    private static final int NAN_SCORE_MARKER = 253;
 
     /// The longest string that is copied to the heap. It is more than all function libraries may take together.
-    private static final int TEXT_BYTES_MAX = 32 << 20;
+    private static final int LIBRARY_SOURCE_BYTES_MAX = 32 << 20;
 
     /// Its bytes, and a string with two bytes for each character.
-    private static final int HEAP_BYTES_PER_TEXT_BYTE = 3;
+    private static final int HEAP_BYTES_PER_SOURCE_BYTE = 3;
 
     /// More than the longest [SavedPosition].
-    private static final int AUX_BYTES_MAX = 256 << 10;
+    private static final int AUX_FIELD_BYTES_MAX = 256 << 10;
 
     private static final int SPECIAL_ENCODING_TAG = 3;
 
     private final long startAddress;
     private final long endAddress;
     private final RdbString keyBuffer = new RdbString();
-    private final RdbString firstBuffer = new RdbString();
-    private final RdbString secondBuffer = new RdbString();
-    private final RdbString thirdBuffer = new RdbString();
-    private final RdbString blockBuffer = new RdbString();
-    private final PackedEntries entries = new PackedEntries();
+    private final RdbString elementBuffer = new RdbString();
+    private final RdbString valueBuffer = new RdbString();
+    private final RdbString fieldExpiryBuffer = new RdbString();
+    private final RdbString packedBlockBuffer = new RdbString();
+    private final PackedEntries packedEntries = new PackedEntries();
     private long nextAddress;
-    private boolean isSpecialEncoding;
+    private boolean wasLastLengthAnEncoding;
 
     /// The total decompressed size of the strings that were skipped.
-    private long skippedBytesUncompressed;
+    private long decompressedBytesSkipped;
 
     public RdbReader(long address, long length) {
         startAddress = address;
@@ -78,7 +78,7 @@ public final class RdbReader implements AutoCloseable {
 
     /// Like [#position()], plus the decompressed size of the strings that were skipped.
     long decompressedPosition() {
-        return position() + skippedBytesUncompressed;
+        return position() + decompressedBytesSkipped;
     }
 
     /// Reads a type byte and the value after it.
@@ -101,7 +101,7 @@ public final class RdbReader implements AutoCloseable {
     public boolean readValue(int type, RdbSink sink) throws RdbException {
         return switch (type) {
             case RdbType.STRING -> {
-                sink.onString(readString(firstBuffer));
+                sink.onString(readString(elementBuffer));
                 yield true;
             }
             case RdbType.LIST,
@@ -111,23 +111,23 @@ public final class RdbReader implements AutoCloseable {
                     RdbType.HASH,
                     RdbType.HASH_WITH_TTL_VALKEY -> {
                 long count = readCount();
-                for (long left = count; left > 0; left--) {
+                for (long remainingCount = count; remainingCount > 0; remainingCount--) {
                     readElement(type, sink);
                 }
                 yield count > 0;
             }
             case RdbType.HASH_WITH_TTL -> {
-                long earliest = readLongLE();
+                long earliestExpiryMs = readLongLE();
                 long count = readCount();
-                for (long left = count; left > 0; left--) {
-                    long relativeExpiry = readCount();
-                    var field = readString(firstBuffer);
+                for (long remainingCount = count; remainingCount > 0; remainingCount--) {
+                    long relativeExpiryMs = readCount();
+                    var field = readString(elementBuffer);
                     sink.onHashField(
                             field,
-                            readString(secondBuffer),
-                            relativeExpiry == 0
+                            readString(valueBuffer),
+                            relativeExpiryMs == 0
                                     ? Strings.NO_EXPIRY
-                                    : checkedFieldExpiryMs(earliest + relativeExpiry - 1));
+                                    : checkedFieldExpiryMs(earliestExpiryMs + relativeExpiryMs - 1));
                 }
                 yield count > 0;
             }
@@ -140,20 +140,20 @@ public final class RdbReader implements AutoCloseable {
             case RdbType.HASH_ZIPLIST, RdbType.SORTED_SET_ZIPLIST, RdbType.LIST_ZIPLIST ->
                 readPackedBlock(Format.ZIPLIST, type, sink);
             case RdbType.HASH_ZIPMAP -> readPackedBlock(Format.ZIPMAP, type, sink);
-            case RdbType.SET_INTSET -> readIntset(readString(blockBuffer), sink);
+            case RdbType.SET_INTSET -> readIntset(readString(packedBlockBuffer), sink);
             case RdbType.LIST_QUICKLIST, RdbType.LIST_QUICKLIST_2 -> {
-                boolean has = false;
-                for (long left = readCount(); left > 0; left--) {
+                boolean hasElements = false;
+                for (long remainingCount = readCount(); remainingCount > 0; remainingCount--) {
                     if (type == RdbType.LIST_QUICKLIST) {
-                        has |= readPackedBlock(Format.ZIPLIST, type, sink);
+                        hasElements |= readPackedBlock(Format.ZIPLIST, type, sink);
                     } else if (readLength() == RdbType.QUICKLIST_NODE_PLAIN) {
-                        sink.onListElement(readString(firstBuffer));
-                        has = true;
+                        sink.onListElement(readString(elementBuffer));
+                        hasElements = true;
                     } else {
-                        has |= readPackedBlock(Format.LISTPACK, type, sink);
+                        hasElements |= readPackedBlock(Format.LISTPACK, type, sink);
                     }
                 }
-                yield has;
+                yield hasElements;
             }
             case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 -> {
                 try (var stream = new RdbStreamReader(type, this, sink)) {
@@ -162,7 +162,7 @@ public final class RdbReader implements AutoCloseable {
                 yield true;
             }
             case RdbType.MODULE -> {
-                sink.onModuleValue(new RdbModuleValue(readModuleType(), this, firstBuffer));
+                sink.onModuleValue(new RdbModuleValue(readModuleType(), this, elementBuffer));
                 yield true;
             }
             default -> throw new RdbException("values of type " + type + " are not supported");
@@ -171,40 +171,44 @@ public final class RdbReader implements AutoCloseable {
 
     /// Reads an element that consists of separate strings.
     private void readElement(int type, RdbSink sink) throws RdbException {
-        var name = readString(firstBuffer);
+        var element = readString(elementBuffer);
         switch (type) {
-            case RdbType.LIST -> sink.onListElement(name);
-            case RdbType.SET -> sink.onSetMember(name);
-            case RdbType.SORTED_SET -> sink.onSortedSetMember(name, readTextScore());
+            case RdbType.LIST -> sink.onListElement(element);
+            case RdbType.SET -> sink.onSetMember(element);
+            case RdbType.SORTED_SET -> sink.onSortedSetMember(element, readTextScore());
             case RdbType.SORTED_SET_2 ->
-                sink.onSortedSetMember(name, requireValidScore(Double.longBitsToDouble(readLongLE())));
-            case RdbType.HASH -> sink.onHashField(name, readString(secondBuffer), Strings.NO_EXPIRY);
+                sink.onSortedSetMember(element, requireValidScore(Double.longBitsToDouble(readLongLE())));
+            case RdbType.HASH -> sink.onHashField(element, readString(valueBuffer), Strings.NO_EXPIRY);
             default -> {
-                var value = readString(secondBuffer);
-                sink.onHashField(name, value, checkedFieldExpiryMs(readLongLE()));
+                var value = readString(valueBuffer);
+                sink.onHashField(element, value, checkedFieldExpiryMs(readLongLE()));
             }
         }
     }
 
     /// Reads the elements of a packed block; returns whether there are any.
     private boolean readPackedBlock(Format format, int type, RdbSink sink) throws RdbException {
-        entries.open(format, readString(blockBuffer));
-        while (entries.hasNext()) {
-            var name = entries.next(firstBuffer);
+        packedEntries.open(format, readString(packedBlockBuffer));
+        while (packedEntries.hasNext()) {
+            var element = packedEntries.next(elementBuffer);
             switch (type) {
-                case RdbType.LIST_ZIPLIST, RdbType.LIST_QUICKLIST, RdbType.LIST_QUICKLIST_2 -> sink.onListElement(name);
-                case RdbType.SET_LISTPACK -> sink.onSetMember(name);
+                case RdbType.LIST_ZIPLIST, RdbType.LIST_QUICKLIST, RdbType.LIST_QUICKLIST_2 ->
+                    sink.onListElement(element);
+                case RdbType.SET_LISTPACK -> sink.onSetMember(element);
                 case RdbType.SORTED_SET_LISTPACK, RdbType.SORTED_SET_ZIPLIST ->
-                    sink.onSortedSetMember(name, parseScore(entries.next(secondBuffer)));
+                    sink.onSortedSetMember(element, parseScore(packedEntries.next(valueBuffer)));
                 case RdbType.HASH_WITH_TTL_LISTPACK -> {
-                    var value = entries.next(secondBuffer);
-                    long at = entries.nextNumber(thirdBuffer);
-                    sink.onHashField(name, value, at == 0 ? Strings.NO_EXPIRY : checkedFieldExpiryMs(at));
+                    var value = packedEntries.next(valueBuffer);
+                    long fieldExpiresAtMs = packedEntries.nextNumber(fieldExpiryBuffer);
+                    sink.onHashField(
+                            element,
+                            value,
+                            fieldExpiresAtMs == 0 ? Strings.NO_EXPIRY : checkedFieldExpiryMs(fieldExpiresAtMs));
                 }
-                default -> sink.onHashField(name, entries.next(secondBuffer), Strings.NO_EXPIRY);
+                default -> sink.onHashField(element, packedEntries.next(valueBuffer), Strings.NO_EXPIRY);
             }
         }
-        return entries.entriesRead() > 0;
+        return packedEntries.entriesRead() > 0;
     }
 
     /// Skips the value of a type, without checking the content of its strings.
@@ -237,7 +241,7 @@ public final class RdbReader implements AutoCloseable {
                 if (type == RdbType.HASH_WITH_TTL) {
                     skip(Long.BYTES);
                 }
-                for (long left = readCount(); left > 0; left--) {
+                for (long remainingCount = readCount(); remainingCount > 0; remainingCount--) {
                     skipElement(type);
                 }
             }
@@ -265,7 +269,7 @@ public final class RdbReader implements AutoCloseable {
             case RdbType.SORTED_SET_2 -> skip(Double.BYTES);
             case RdbType.SORTED_SET -> {
                 int length = readByte();
-                skip(length < SCORE_NOT_A_NUMBER ? length : 0);
+                skip(length < NAN_SCORE_MARKER ? length : 0);
             }
             default -> {}
         }
@@ -276,21 +280,21 @@ public final class RdbReader implements AutoCloseable {
     ///
     /// @throws RdbException if the value does not end within the bytes
     public long decompressedValueBytes() throws RdbException {
-        long here = nextAddress;
-        skippedBytesUncompressed = 0;
+        long savedAddress = nextAddress;
+        decompressedBytesSkipped = 0;
         skipValue(readByte());
-        long bytes = nextAddress - here + skippedBytesUncompressed;
-        nextAddress = here;
+        long bytes = nextAddress - savedAddress + decompressedBytesSkipped;
+        nextAddress = savedAddress;
         return bytes;
     }
 
     /// The decompressed size of the next string; 0 if it is not compressed. Does not change the position of the reader.
     public long decompressedStringBytes() throws RdbException {
-        long here = nextAddress;
-        skippedBytesUncompressed = 0;
+        long savedAddress = nextAddress;
+        decompressedBytesSkipped = 0;
         skipString();
-        nextAddress = here;
-        return skippedBytesUncompressed;
+        nextAddress = savedAddress;
+        return decompressedBytesSkipped;
     }
 
     /// Reads the id of a [module's data][RdbModules], and returns its name.
@@ -299,10 +303,10 @@ public final class RdbReader implements AutoCloseable {
     }
 
     private ModuleType readModuleType() throws RdbException {
-        long id = readLength();
-        var type = RdbModules.findType(id);
+        long moduleTypeId = readLength();
+        var type = RdbModules.findType(moduleTypeId);
         if (type == null) {
-            throw RdbModules.unsupportedTypeError(id);
+            throw RdbModules.unsupportedTypeError(moduleTypeId);
         }
         return type;
     }
@@ -310,16 +314,16 @@ public final class RdbReader implements AutoCloseable {
     /// Whether the next value, which has this type, belongs to a module type that the node lacks. Does not change the
     /// position of the reader.
     boolean isUnsupportedModule(int type) throws RdbException {
-        long here = nextAddress;
+        long savedAddress = nextAddress;
         boolean isUnsupported = type == RdbType.MODULE && RdbModules.findType(readLength()) == null;
-        nextAddress = here;
+        nextAddress = savedAddress;
         return isUnsupported;
     }
 
     /// Skips the items after the id of a module's data.
     void skipModuleData() throws RdbException {
-        for (long kind = readCount(); kind != RdbModules.OPCODE_END; kind = readCount()) {
-            switch ((int) Math.min(kind, Integer.MAX_VALUE)) {
+        for (long opcode = readCount(); opcode != RdbModules.OPCODE_END; opcode = readCount()) {
+            switch ((int) Math.min(opcode, Integer.MAX_VALUE)) {
                 case RdbModules.OPCODE_SIGNED, RdbModules.OPCODE_UNSIGNED -> readLength();
                 case RdbModules.OPCODE_FLOAT -> skip(Float.BYTES);
                 case RdbModules.OPCODE_DOUBLE -> skip(Double.BYTES);
@@ -330,23 +334,28 @@ public final class RdbReader implements AutoCloseable {
     }
 
     /// The expiry time of a field. Valkey allows later ones than Redis.
-    private static long checkedFieldExpiryMs(long ms) throws RdbException {
-        if (ms <= 0 && ms != Strings.NO_EXPIRY) {
+    private static long checkedFieldExpiryMs(long expiresAtMs) throws RdbException {
+        if (expiresAtMs <= 0 && expiresAtMs != Strings.NO_EXPIRY) {
             throw new RdbException("a time is invalid");
         }
-        return Math.min(ms, Hashes.EXPIRY_MAX_MS);
+        return Math.min(expiresAtMs, Hashes.EXPIRY_MAX_MS);
     }
 
-    private boolean readIntset(Slice numbers, RdbSink sink) throws RdbException {
-        int width = numbers.length() < 8 ? 0 : Memory.getInt(numbers.address());
-        long count = numbers.length() < 8 ? 0 : Memory.getInt(numbers.address() + 4) & 0xffff_ffffL;
-        if ((width != 2 && width != 4 && width != 8) || count * width != numbers.length() - 8) {
+    private boolean readIntset(Slice intset, RdbSink sink) throws RdbException {
+        int bytesPerNumber = intset.length() < 8 ? 0 : Memory.getInt(intset.address());
+        long count = intset.length() < 8 ? 0 : Memory.getInt(intset.address() + 4) & 0xffff_ffffL;
+        if ((bytesPerNumber != 2 && bytesPerNumber != 4 && bytesPerNumber != 8)
+                || count * bytesPerNumber != intset.length() - 8) {
             throw new RdbException("an intset is damaged");
         }
-        long numbersEnd = numbers.address() + numbers.length();
-        for (long each = numbers.address() + 8; each < numbersEnd; each += width) {
-            long number = width == 2 ? Memory.getShort(each) : width == 4 ? Memory.getInt(each) : Memory.getLong(each);
-            sink.onSetMember(firstBuffer.formatNumber(number));
+        long intsetEndAddress = intset.address() + intset.length();
+        for (long numberAddress = intset.address() + 8;
+                numberAddress < intsetEndAddress;
+                numberAddress += bytesPerNumber) {
+            long number = bytesPerNumber == 2
+                    ? Memory.getShort(numberAddress)
+                    : bytesPerNumber == 4 ? Memory.getInt(numberAddress) : Memory.getLong(numberAddress);
+            sink.onSetMember(elementBuffer.formatNumber(number));
         }
         return count > 0;
     }
@@ -354,20 +363,20 @@ public final class RdbReader implements AutoCloseable {
     /// Reads a number of elements, and checks that there are enough bytes for them.
     long readCount() throws RdbException {
         long count = readLength();
-        if (isSpecialEncoding || count < 0) {
+        if (wasLastLengthAnEncoding || count < 0) {
             throw new RdbException("a length is invalid");
         }
         return count;
     }
 
-    /// Skips the next `count` bytes, after checking that they exist.
-    private long consumeBytes(long count) throws RdbException {
-        if (count < 0 || count > endAddress - nextAddress) {
+    /// Skips the next `byteCount` bytes, after checking that they exist.
+    private long consumeBytes(long byteCount) throws RdbException {
+        if (byteCount < 0 || byteCount > endAddress - nextAddress) {
             throw new RdbException("it ends too early");
         }
-        long here = nextAddress;
-        nextAddress += count;
-        return here;
+        long consumedAddress = nextAddress;
+        nextAddress += byteCount;
+        return consumedAddress;
     }
 
     /// Moves to a position.
@@ -375,8 +384,8 @@ public final class RdbReader implements AutoCloseable {
         nextAddress = startAddress + position;
     }
 
-    void skip(long count) throws RdbException {
-        consumeBytes(count);
+    void skip(long byteCount) throws RdbException {
+        consumeBytes(byteCount);
     }
 
     public int readByte() throws RdbException {
@@ -394,20 +403,20 @@ public final class RdbReader implements AutoCloseable {
     }
 
     long readLength() throws RdbException {
-        int lead = readByte();
-        isSpecialEncoding = false;
-        return switch (lead >>> 6) {
-            case 0 -> lead;
-            case 1 -> ((lead & 63L) << 8) | readByte();
+        int firstByte = readByte();
+        wasLastLengthAnEncoding = false;
+        return switch (firstByte >>> 6) {
+            case 0 -> firstByte;
+            case 1 -> ((firstByte & 63L) << 8) | readByte();
             case SPECIAL_ENCODING_TAG -> {
-                isSpecialEncoding = true;
-                yield lead & 63;
+                wasLastLengthAnEncoding = true;
+                yield firstByte & 63;
             }
             default -> {
-                if (lead == 0x80) {
+                if (firstByte == 0x80) {
                     yield Integer.reverseBytes(readIntLE()) & 0xffff_ffffL;
                 }
-                if (lead == 0x81) {
+                if (firstByte == 0x81) {
                     yield Long.reverseBytes(readLongLE());
                 }
                 throw new RdbException("a length is invalid");
@@ -417,40 +426,40 @@ public final class RdbReader implements AutoCloseable {
 
     /// Reads the name or the value of an AUX field. Returns an empty text if it is longer than any that is used here.
     String readAuxText() throws RdbException {
-        long first = nextAddress;
-        long before = decompressedPosition();
+        long stringAddress = nextAddress;
+        long decompressedStart = decompressedPosition();
         skipString();
-        if (decompressedPosition() - before > AUX_BYTES_MAX) {
+        if (decompressedPosition() - decompressedStart > AUX_FIELD_BYTES_MAX) {
             return "";
         }
-        nextAddress = first;
-        return new String(readString(secondBuffer).toBytes(AUX_BYTES_MAX), StandardCharsets.UTF_8);
+        nextAddress = stringAddress;
+        return new String(readString(valueBuffer).toBytes(AUX_FIELD_BYTES_MAX), StandardCharsets.UTF_8);
     }
 
     /// Reads the source of a function library, and copies it to the heap.
     byte[] readLibrarySource() throws RdbException {
-        var text = readString(secondBuffer);
-        if (text.length() > TEXT_BYTES_MAX) {
-            throw new RdbException("a library of functions is longer than " + TEXT_BYTES_MAX + " bytes");
+        var text = readString(valueBuffer);
+        if (text.length() > LIBRARY_SOURCE_BYTES_MAX) {
+            throw new RdbException("a library of functions is longer than " + LIBRARY_SOURCE_BYTES_MAX + " bytes");
         }
         if (text.length() > MEMORY_CHECK_THRESHOLD_BYTES
-                && !MeasuredHeap.hasRoom((long) HEAP_BYTES_PER_TEXT_BYTE * text.length())) {
+                && !MeasuredHeap.hasRoom((long) HEAP_BYTES_PER_SOURCE_BYTE * text.length())) {
             throw new RdbException("a library of functions is too long for the heap");
         }
-        return text.toBytes(TEXT_BYTES_MAX);
+        return text.toBytes(LIBRARY_SOURCE_BYTES_MAX);
     }
 
-    public Slice readString(RdbString into) throws RdbException {
+    public Slice readString(RdbString decodeBuffer) throws RdbException {
         long length = readLength();
-        if (!isSpecialEncoding) {
+        if (!wasLastLengthAnEncoding) {
             requireValidStringLength(length);
-            return into.wrap(consumeBytes(length), (int) length);
+            return decodeBuffer.viewOf(consumeBytes(length), (int) length);
         }
         return switch ((int) length) {
-            case 0 -> into.formatNumber((byte) readByte());
-            case 1 -> into.formatNumber(Memory.getShort(consumeBytes(2)));
-            case 2 -> into.formatNumber(readIntLE());
-            case 3 -> readCompressedString(into);
+            case 0 -> decodeBuffer.formatNumber((byte) readByte());
+            case 1 -> decodeBuffer.formatNumber(Memory.getShort(consumeBytes(2)));
+            case 2 -> decodeBuffer.formatNumber(readIntLE());
+            case 3 -> readCompressedString(decodeBuffer);
             default -> throw new RdbException("a string is encoded in an unknown way");
         };
     }
@@ -458,16 +467,16 @@ public final class RdbReader implements AutoCloseable {
     /// Skips a string.
     void skipString() throws RdbException {
         long length = readLength();
-        if (!isSpecialEncoding) {
+        if (!wasLastLengthAnEncoding) {
             consumeBytes(length);
             return;
         }
         switch ((int) length) {
             case 0, 1, 2 -> consumeBytes(1L << length);
             case 3 -> {
-                long packed = readLength();
-                skippedBytesUncompressed += Math.clamp(readLength(), 0, Slice.VALUE_BYTES_MAX);
-                consumeBytes(packed);
+                long compressedBytes = readLength();
+                decompressedBytesSkipped += Math.clamp(readLength(), 0, Slice.VALUE_BYTES_MAX);
+                consumeBytes(compressedBytes);
             }
             default -> throw new RdbException("a string is encoded in an unknown way");
         }
@@ -484,30 +493,33 @@ public final class RdbReader implements AutoCloseable {
         }
     }
 
-    private Slice readCompressedString(RdbString into) throws RdbException {
-        long packed = readLength();
+    private Slice readCompressedString(RdbString decodeBuffer) throws RdbException {
+        long compressedBytes = readLength();
         long length = readLength();
         requireValidStringLength(length);
-        long from = consumeBytes(packed);
-        if (length > packed * TRUSTED_COMPRESSION_RATIO_MAX && length != Lzf.decompressedLength(from, packed)) {
+        long compressedAddress = consumeBytes(compressedBytes);
+        if (length > compressedBytes * TRUSTED_COMPRESSION_RATIO_MAX
+                && length != Lzf.decompressedLength(compressedAddress, compressedBytes)) {
             throw new RdbException("a compressed string is damaged");
         }
-        boolean fits = length <= MEMORY_CHECK_THRESHOLD_BYTES || !MemoryCeiling.isAboveLimitWith(length);
-        var room = fits ? into.reserve((int) length) : into.reserveInSwap((int) length);
-        if (!Lzf.decompress(from, packed, room.address(), length)) {
+        boolean fitsInMemory = length <= MEMORY_CHECK_THRESHOLD_BYTES || !MemoryCeiling.isAboveLimitWith(length);
+        var decompressed = fitsInMemory
+                ? decodeBuffer.reserveBuffer((int) length)
+                : decodeBuffer.reserveFileBackedBuffer((int) length);
+        if (!Lzf.decompress(compressedAddress, compressedBytes, decompressed.address(), length)) {
             throw new RdbException("a compressed string is damaged");
         }
-        return room;
+        return decompressed;
     }
 
     /// Reads a score in the format of files before version 8: a length and a text, or 253 to 255 for special values.
     private double readTextScore() throws RdbException {
         int length = readByte();
         return switch (length) {
-            case SCORE_NOT_A_NUMBER -> throw new RdbException("a score is not a number");
+            case NAN_SCORE_MARKER -> throw new RdbException("a score is not a number");
             case 254 -> Double.POSITIVE_INFINITY;
             case 255 -> Double.NEGATIVE_INFINITY;
-            default -> parseScore(secondBuffer.wrap(consumeBytes(length), length));
+            default -> parseScore(valueBuffer.viewOf(consumeBytes(length), length));
         };
     }
 
@@ -515,7 +527,7 @@ public final class RdbReader implements AutoCloseable {
         if (text.isLong()) {
             return text.toLong();
         }
-        if (text.length() > SCORE_BYTES_MAX) {
+        if (text.length() > SCORE_TEXT_BYTES_MAX) {
             throw new RdbException("a score is not a number");
         }
         var score = new String(text.toBytes(), StandardCharsets.ISO_8859_1);
@@ -542,9 +554,9 @@ public final class RdbReader implements AutoCloseable {
     @Override
     public void close() {
         keyBuffer.close();
-        firstBuffer.close();
-        secondBuffer.close();
-        thirdBuffer.close();
-        blockBuffer.close();
+        elementBuffer.close();
+        valueBuffer.close();
+        fieldExpiryBuffer.close();
+        packedBlockBuffer.close();
     }
 }

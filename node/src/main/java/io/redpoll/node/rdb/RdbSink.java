@@ -27,19 +27,20 @@ public interface RdbSink {
         public void onSortedSetMember(Slice member, double score) {}
 
         @Override
-        public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {}
+        public void onStreamEntry(StreamId id, IntFunction<Slice> fieldsAndValues, int fieldCount) {}
 
         @Override
-        public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean knowsReads) {}
+        public void onStreamMetadata(
+                StreamId lastId, StreamId maxDeletedId, long entriesAdded, boolean hasEntriesRead) {}
 
         @Override
-        public void onConsumerGroup(Slice name, StreamId delivered, long read) {}
+        public void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead) {}
 
         @Override
-        public void onConsumer(Slice name, long seenMs, long activeMs) {}
+        public void onConsumer(Slice name, long seenAtMs, long activeAtMs) {}
 
         @Override
-        public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {}
+        public void onPendingEntry(StreamId id, long deliveredAtMs, long deliveryCount) {}
 
         @Override
         public void onModuleValue(RdbModuleValue value) {}
@@ -61,13 +62,13 @@ public interface RdbSink {
     void onModuleValue(RdbModuleValue value) throws RdbException;
 
     /// Begins a chunk of a stream. Its entries follow, if it has any. The names are valid until the next chunk.
-    default void onStreamChunk(SharedNames sharedNames) {}
+    default void onStreamChunk(SharedNames sharedFieldNames) {}
 
     /// An entry of a stream.
     ///
-    /// @param words returns names and values, alternating, by index; each is valid until the next call. Fast if
-    ///     used in ascending order
-    void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs);
+    /// @param fieldsAndValues returns names and values, alternating, by index; each is valid until the next call.
+    ///     Fast if used in ascending order
+    void onStreamEntry(StreamId id, IntFunction<Slice> fieldsAndValues, int fieldCount);
 
     /// The metadata of a stream, after all its entries and before its groups.
     ///
@@ -77,13 +78,13 @@ public interface RdbSink {
     void onStreamMetadata(StreamId lastId, StreamId maxDeletedId, long entriesAdded, boolean hasEntriesRead);
 
     /// The limits and counters for the ids of idempotent producers, after the groups. The producers follow.
-    default void onProducerSettings(int seconds, int idsMax, long added, long duplicates) {}
+    default void onProducerSettings(int retentionSeconds, int idsPerProducerMax, long idsAdded, long duplicateCount) {}
 
     /// At least one id follows, and then [#onProducerEnd()].
     default void onProducer(Slice name) {}
 
     /// The id with which the last producer added an entry.
-    default void onProducerId(Slice id, StreamId entry) {}
+    default void onIdempotencyId(Slice idempotencyId, StreamId entryId) {}
 
     default void onProducerEnd() {}
 
@@ -94,8 +95,8 @@ public interface RdbSink {
     ///     [io.redpoll.node.store.stream.StreamGroup#ENTRIES_READ_UNKNOWN]
     void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead);
 
-    void onConsumer(Slice name, long seenMs, long activeMs);
+    void onConsumer(Slice name, long seenAtMs, long activeAtMs);
 
     /// A pending entry of the consumer that was most recently passed to [#onConsumer].
-    void onPendingEntry(StreamId id, long deliveredMs, long deliveries);
+    void onPendingEntry(StreamId id, long deliveredAtMs, long deliveryCount);
 }

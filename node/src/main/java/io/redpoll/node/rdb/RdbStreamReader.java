@@ -28,53 +28,56 @@ final class RdbStreamReader implements AutoCloseable {
     /// The most ids for each producer that XCFGSET accepts.
     private static final int PRODUCER_IDS_MAX = 10_000;
 
-    private final int type;
+    private final int rdbType;
     private final RdbReader reader;
     private final RdbSink sink;
     private final RdbString blockBuffer = new RdbString();
     private final RdbString stringBuffer = new RdbString();
-    private final Names groupNames = new Names();
+    private final Names groupOrProducerNames = new Names();
     private final Names consumerNames = new Names();
-    private final PackedEntries chunk = new PackedEntries();
+    private final PackedEntries chunkEntries = new PackedEntries();
     private final Words fieldsAndValues = new Words();
-    private final PendingTable pendingTable;
+    private final PendingTable pendingEntryIndex;
 
-    private StreamId lastId = StreamId.MIN;
+    private StreamId lastEntryId = StreamId.MIN;
     private long entryCount;
 
-    RdbStreamReader(int type, RdbReader reader, RdbSink sink) {
-        this.type = type;
+    RdbStreamReader(int rdbType, RdbReader reader, RdbSink sink) {
+        this.rdbType = rdbType;
         this.reader = reader;
         this.sink = sink;
-        this.pendingTable = new PendingTable(reader);
+        this.pendingEntryIndex = new PendingTable(reader);
     }
 
     void read() throws RdbException {
-        for (long left = reader.readCount(); left > 0; left--) {
-            var id = decodeId(reader.readString(stringBuffer));
-            chunk.open(Format.LISTPACK, reader.readString(blockBuffer));
-            readChunk(id);
+        for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
+            var chunkBaseId = decodeId(reader.readString(stringBuffer));
+            chunkEntries.open(Format.LISTPACK, reader.readString(blockBuffer));
+            readChunk(chunkBaseId);
         }
         long length = reader.readLength();
-        var greatest = readLengthEncodedId();
-        var deleted = StreamId.MIN;
-        long added = length;
-        boolean hasEntriesRead = type != RdbType.STREAM;
+        var declaredLastId = readLengthEncodedId();
+        var maxDeletedId = StreamId.MIN;
+        long entriesAdded = length;
+        boolean hasEntriesRead = rdbType != RdbType.STREAM;
         if (hasEntriesRead) {
             readLengthEncodedId(); // the first id, which follows from the entries
-            deleted = readLengthEncodedId();
-            added = reader.readLength();
+            maxDeletedId = readLengthEncodedId();
+            entriesAdded = reader.readLength();
         }
-        if (entryCount != length || lastId.isAfter(greatest)) {
+        if (entryCount != length || lastEntryId.isAfter(declaredLastId)) {
             throw corruptDataError();
         }
         // Redis writes and reads values that XSETID refuses, but replicas get a stream as commands.
         sink.onStreamMetadata(
-                deleted.isAfter(greatest) ? deleted : greatest, deleted, Math.max(added, length), hasEntriesRead);
-        for (long left = reader.readCount(); left > 0; left--) {
+                maxDeletedId.isAfter(declaredLastId) ? maxDeletedId : declaredLastId,
+                maxDeletedId,
+                Math.max(entriesAdded, length),
+                hasEntriesRead);
+        for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
             readGroup(hasEntriesRead);
         }
-        if (type == RdbType.STREAM_4) {
+        if (rdbType == RdbType.STREAM_4) {
             readProducers();
         }
     }
@@ -82,30 +85,30 @@ final class RdbStreamReader implements AutoCloseable {
     /// Reads the idempotent producers. The counters follow the ids in the file, so the sink gets them in a second call
     /// at the end.
     private void readProducers() throws RdbException {
-        int seconds = readProducerSetting();
+        int retentionSeconds = readProducerSetting();
         int idsMax = Math.min(readProducerSetting(), PRODUCER_IDS_MAX);
-        sink.onProducerSettings(seconds, idsMax, 0, 0);
-        groupNames.reset();
-        for (long producers = reader.readCount(); producers > 0; producers--) {
+        sink.onProducerSettings(retentionSeconds, idsMax, 0, 0);
+        groupOrProducerNames.reset();
+        for (long remainingProducers = reader.readCount(); remainingProducers > 0; remainingProducers--) {
             readProducer();
         }
-        long added = reader.readLength();
-        sink.onProducerSettings(seconds, idsMax, added, reader.readLength());
+        long idsAdded = reader.readLength();
+        sink.onProducerSettings(retentionSeconds, idsMax, idsAdded, reader.readLength());
     }
 
     private void readProducer() throws RdbException {
-        var name = groupNames.readNext(reader);
+        var name = groupOrProducerNames.readNext(reader);
         long count = reader.readCount();
         if (count == 0) {
             return;
         }
         sink.onProducer(name);
-        for (long left = count; left > 0; left--) {
-            var id = reader.readString(stringBuffer);
-            if (name.isEmpty() || id.isEmpty()) {
+        for (long remainingCount = count; remainingCount > 0; remainingCount--) {
+            var idempotencyId = reader.readString(stringBuffer);
+            if (name.isEmpty() || idempotencyId.isEmpty()) {
                 throw corruptDataError();
             }
-            sink.onProducerId(id, readLengthEncodedId());
+            sink.onIdempotencyId(idempotencyId, readLengthEncodedId());
         }
         sink.onProducerEnd();
     }
@@ -119,28 +122,28 @@ final class RdbStreamReader implements AutoCloseable {
     }
 
     /// Skips a stream, without checking the content of its strings.
-    static void skip(int type, RdbReader reader) throws RdbException {
-        for (long left = reader.readCount(); left > 0; left--) {
+    static void skip(int rdbType, RdbReader reader) throws RdbException {
+        for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
             reader.skipString();
             reader.skipString();
         }
-        skipLengths(type == RdbType.STREAM ? 3 : 8, reader);
-        for (long left = reader.readCount(); left > 0; left--) {
+        skipLengths(rdbType == RdbType.STREAM ? 3 : 8, reader);
+        for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
             reader.skipString();
-            skipLengths(type == RdbType.STREAM ? 2 : 3, reader);
-            for (long pending = reader.readCount(); pending > 0; pending--) {
+            skipLengths(rdbType == RdbType.STREAM ? 2 : 3, reader);
+            for (long remainingPending = reader.readCount(); remainingPending > 0; remainingPending--) {
                 reader.skip(ID_BYTES + Long.BYTES);
                 reader.readLength();
             }
-            for (long consumers = reader.readCount(); consumers > 0; consumers--) {
+            for (long remainingConsumers = reader.readCount(); remainingConsumers > 0; remainingConsumers--) {
                 reader.skipString();
-                reader.skip(hasActiveTime(type) ? 2 * Long.BYTES : Long.BYTES);
-                for (long pending = reader.readCount(); pending > 0; pending--) {
+                reader.skip(hasActiveTime(rdbType) ? 2 * Long.BYTES : Long.BYTES);
+                for (long remainingPending = reader.readCount(); remainingPending > 0; remainingPending--) {
                     reader.skip(ID_BYTES);
                 }
             }
         }
-        if (type == RdbType.STREAM_4) {
+        if (rdbType == RdbType.STREAM_4) {
             skipProducers(reader);
         }
     }
@@ -148,9 +151,9 @@ final class RdbStreamReader implements AutoCloseable {
     /// Skips the data after the groups in files of Redis 8.6.
     private static void skipProducers(RdbReader reader) throws RdbException {
         skipLengths(2, reader);
-        for (long producers = reader.readCount(); producers > 0; producers--) {
+        for (long remainingProducers = reader.readCount(); remainingProducers > 0; remainingProducers--) {
             reader.skipString();
-            for (long ids = reader.readCount(); ids > 0; ids--) {
+            for (long remainingIds = reader.readCount(); remainingIds > 0; remainingIds--) {
                 reader.skipString();
                 skipLengths(2, reader);
             }
@@ -158,8 +161,8 @@ final class RdbStreamReader implements AutoCloseable {
         skipLengths(2, reader);
     }
 
-    private static boolean hasActiveTime(int type) {
-        return type == RdbType.STREAM_3 || type == RdbType.STREAM_4;
+    private static boolean hasActiveTime(int rdbType) {
+        return rdbType == RdbType.STREAM_3 || rdbType == RdbType.STREAM_4;
     }
 
     private static void skipLengths(int count, RdbReader reader) throws RdbException {
@@ -168,51 +171,53 @@ final class RdbStreamReader implements AutoCloseable {
         }
     }
 
-    private void readChunk(StreamId first) throws RdbException {
-        chunk.nextNumber(stringBuffer);
-        chunk.nextNumber(stringBuffer);
-        int names = readFieldCount();
-        fieldsAndValues.names.open(chunk);
-        for (int i = 0; i < names; i++) {
-            chunk.next(stringBuffer);
+    private void readChunk(StreamId chunkBaseId) throws RdbException {
+        chunkEntries.nextNumber(stringBuffer);
+        chunkEntries.nextNumber(stringBuffer);
+        int sharedFieldCount = readFieldCount();
+        fieldsAndValues.names.open(chunkEntries);
+        for (int i = 0; i < sharedFieldCount; i++) {
+            chunkEntries.next(stringBuffer);
         }
-        if (chunk.nextNumber(stringBuffer) != 0) {
+        if (chunkEntries.nextNumber(stringBuffer) != 0) {
             throw corruptDataError();
         }
-        sink.onStreamChunk(new SharedNames(index -> fieldsAndValues.names.at(index / 2), names));
-        while (chunk.hasNext()) {
-            long flags = chunk.nextNumber(stringBuffer);
+        sink.onStreamChunk(
+                new SharedNames(index -> fieldsAndValues.names.positionedEntries(index / 2), sharedFieldCount));
+        while (chunkEntries.hasNext()) {
+            long flags = chunkEntries.nextNumber(stringBuffer);
             var id = new StreamId(
-                    first.ms() + chunk.nextNumber(stringBuffer), first.seq() + chunk.nextNumber(stringBuffer));
-            boolean isSame = (flags & FLAG_SAME_FIELDS) != 0;
-            int pairs = isSame ? names : readFieldCount();
-            fieldsAndValues.open(chunk, isSame);
-            for (int i = 0; i < (isSame ? pairs : 2 * pairs); i++) {
-                chunk.next(stringBuffer);
+                    chunkBaseId.ms() + chunkEntries.nextNumber(stringBuffer),
+                    chunkBaseId.seq() + chunkEntries.nextNumber(stringBuffer));
+            boolean hasSharedFields = (flags & FLAG_SAME_FIELDS) != 0;
+            int fieldCount = hasSharedFields ? sharedFieldCount : readFieldCount();
+            fieldsAndValues.open(chunkEntries, hasSharedFields);
+            for (int i = 0; i < (hasSharedFields ? fieldCount : 2 * fieldCount); i++) {
+                chunkEntries.next(stringBuffer);
             }
-            chunk.nextNumber(stringBuffer);
+            chunkEntries.nextNumber(stringBuffer);
             if ((flags & FLAG_DELETED) == 0) {
-                emitEntry(id, pairs);
+                emitEntry(id, fieldCount);
             }
         }
     }
 
     /// Reads the number of fields of an entry, and checks that it is in range.
     private int readFieldCount() throws RdbException {
-        long pairs = chunk.nextNumber(stringBuffer);
-        if (pairs < 1 || pairs > Slice.VALUE_BYTES_MAX / 2) {
+        long fieldCount = chunkEntries.nextNumber(stringBuffer);
+        if (fieldCount < 1 || fieldCount > Slice.VALUE_BYTES_MAX / 2) {
             throw corruptDataError();
         }
-        return (int) pairs;
+        return (int) fieldCount;
     }
 
-    private void emitEntry(StreamId id, int pairs) throws RdbException {
-        if (!id.isAfter(lastId) || !Streams.isEntrySizeAllowed(fieldsAndValues, 0, pairs)) {
+    private void emitEntry(StreamId id, int fieldCount) throws RdbException {
+        if (!id.isAfter(lastEntryId) || !Streams.isEntrySizeAllowed(fieldsAndValues, 0, fieldCount)) {
             throw corruptDataError();
         }
-        lastId = id;
+        lastEntryId = id;
         entryCount++;
-        sink.onStreamEntry(id, fieldsAndValues, pairs);
+        sink.onStreamEntry(id, fieldsAndValues, fieldCount);
     }
 
     /// Returns the names and values of an entry, alternating, by index. They are decoded again at each use, so this is
@@ -224,17 +229,17 @@ final class RdbStreamReader implements AutoCloseable {
 
         /// @param hasSameFields whether the names are those of the chunk's first entry, so that only the
         /// values follow
-        void open(PackedEntries at, boolean hasSameFields) {
+        void open(PackedEntries positionedEntries, boolean hasSameFields) {
             usesSharedNames = hasSameFields;
-            values.open(at);
+            values.open(positionedEntries);
         }
 
         @Override
         public Slice apply(int index) {
             if (!usesSharedNames) {
-                return values.at(index);
+                return values.positionedEntries(index);
             }
-            return (index % 2 == 0 ? names : values).at(index / 2);
+            return (index % 2 == 0 ? names : values).positionedEntries(index / 2);
         }
     }
 
@@ -244,11 +249,11 @@ final class RdbStreamReader implements AutoCloseable {
         private final RdbString stringBuffer = new RdbString();
         private Slice current = new Slice();
 
-        void open(PackedEntries at) {
-            entries.openAtPositionOf(at);
+        void open(PackedEntries positionedEntries) {
+            entries.openAtPositionOf(positionedEntries);
         }
 
-        Slice at(int index) {
+        Slice positionedEntries(int index) {
             try {
                 if (index < entries.entriesRead() - 1) {
                     entries.restart();
@@ -264,28 +269,30 @@ final class RdbStreamReader implements AutoCloseable {
     }
 
     private void readGroup(boolean hasEntriesRead) throws RdbException {
-        var name = groupNames.readNext(reader);
-        var delivered = readLengthEncodedId();
-        long read = hasEntriesRead ? reader.readLength() : StreamGroup.ENTRIES_READ_UNKNOWN;
+        var name = groupOrProducerNames.readNext(reader);
+        var lastDeliveredId = readLengthEncodedId();
+        long entriesRead = hasEntriesRead ? reader.readLength() : StreamGroup.ENTRIES_READ_UNKNOWN;
         sink.onConsumerGroup(
-                name, delivered, Math.max(read, StreamGroup.ENTRIES_READ_UNKNOWN)); // lower after an overflow
-        if (!pendingTable.readPendingEntries()) {
+                name,
+                lastDeliveredId,
+                Math.max(entriesRead, StreamGroup.ENTRIES_READ_UNKNOWN)); // lower after an overflow
+        if (!pendingEntryIndex.tryIndexPendingEntries()) {
             throw corruptDataError();
         }
         consumerNames.reset();
-        for (long left = reader.readCount(); left > 0; left--) {
-            var consumer = consumerNames.readNext(reader);
+        for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
+            var consumerName = consumerNames.readNext(reader);
             long seenMs = reader.readLongLE();
-            sink.onConsumer(consumer, seenMs, hasActiveTime(type) ? reader.readLongLE() : seenMs);
-            for (long own = reader.readCount(); own > 0; own--) {
-                var id = pendingTable.readId();
-                if (!pendingTable.tryAssignToConsumer(id)) {
+            sink.onConsumer(consumerName, seenMs, hasActiveTime(rdbType) ? reader.readLongLE() : seenMs);
+            for (long remainingPending = reader.readCount(); remainingPending > 0; remainingPending--) {
+                var id = pendingEntryIndex.readId();
+                if (!pendingEntryIndex.tryAssignToConsumer(id)) {
                     throw corruptDataError();
                 }
-                sink.onPendingEntry(id, pendingTable.deliveredAtMs(), pendingTable.deliveryCount());
+                sink.onPendingEntry(id, pendingEntryIndex.deliveredAtMs(), pendingEntryIndex.deliveryCount());
             }
         }
-        if (!pendingTable.isAllAssigned()) {
+        if (!pendingEntryIndex.hasConsumerForEveryEntry()) {
             throw corruptDataError();
         }
     }
@@ -308,9 +315,9 @@ final class RdbStreamReader implements AutoCloseable {
                 throw corruptDataError();
             }
             previousName = name;
-            var free = previousBuffer;
+            var spareBuffer = previousBuffer;
             previousBuffer = currentBuffer;
-            currentBuffer = free;
+            currentBuffer = spareBuffer;
             return name;
         }
 
@@ -345,8 +352,8 @@ final class RdbStreamReader implements AutoCloseable {
         stringBuffer.close();
         fieldsAndValues.names.stringBuffer.close();
         fieldsAndValues.values.stringBuffer.close();
-        groupNames.close();
+        groupOrProducerNames.close();
         consumerNames.close();
-        pendingTable.close();
+        pendingEntryIndex.close();
     }
 }

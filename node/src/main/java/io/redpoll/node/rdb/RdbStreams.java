@@ -26,78 +26,79 @@ final class RdbStreams {
 
     private RdbStreams() {}
 
-    static void write(StreamContent stream, RdbWriter to) {
-        var producers = to.version().storesProducerIds() ? stream.producers() : null;
-        boolean knowsActivity = producers != null || to.version().storesConsumerActiveTime();
-        to.writeTypeAndKey(producers != null ? RdbType.STREAM_4 : knowsActivity ? RdbType.STREAM_3 : RdbType.STREAM_2);
-        to.writeLength(stream.chunkCount());
+    static void write(StreamContent stream, RdbWriter writer) {
+        var producers = writer.version().storesStreamProducerIds() ? stream.producers() : null;
+        boolean hasActiveTime = producers != null || writer.version().storesConsumerActiveTime();
+        writer.writeTypeAndKey(
+                producers != null ? RdbType.STREAM_4 : hasActiveTime ? RdbType.STREAM_3 : RdbType.STREAM_2);
+        writer.writeLength(stream.chunkCount());
         stream.forEachChunk((ms, seq, packed) -> {
-            to.writeLength(ID_BYTES);
-            writeRawId(ms, seq, to);
-            to.writeBlob(packed);
+            writer.writeLength(ID_BYTES);
+            writeRawId(ms, seq, writer);
+            writer.writeNonIntegerString(packed);
         });
-        to.writeLength(stream.length());
-        writeLengthEncodedId(stream.lastId(), to);
-        writeLengthEncodedId(stream.firstId(), to);
-        writeLengthEncodedId(stream.maxDeletedId(), to);
-        to.writeLength(stream.entriesAdded());
-        to.writeLength(stream.groupCount());
+        writer.writeLength(stream.length());
+        writeLengthEncodedId(stream.lastId(), writer);
+        writeLengthEncodedId(stream.firstId(), writer);
+        writeLengthEncodedId(stream.maxDeletedId(), writer);
+        writer.writeLength(stream.entriesAdded());
+        writer.writeLength(stream.groupCount());
         for (int i = 0; i < stream.groupCount(); i++) {
-            writeConsumerGroup(stream.group(i), knowsActivity, to);
+            writeConsumerGroup(stream.group(i), hasActiveTime, writer);
         }
         if (producers != null) {
-            writeProducers(producers, to);
+            writeProducers(producers, writer);
         }
     }
 
-    private static void writeProducers(StreamProducers producers, RdbWriter to) {
-        to.writeLength(producers.retentionSeconds());
-        to.writeLength(producers.idsPerProducerMax());
-        to.writeLength(producers.producerCount());
+    private static void writeProducers(StreamProducers producers, RdbWriter writer) {
+        writer.writeLength(producers.retentionSeconds());
+        writer.writeLength(producers.idsPerProducerMax());
+        writer.writeLength(producers.producerCount());
         for (int i = 0; i < producers.producerCount(); i++) {
-            to.writeString(producers.producerName(i));
-            to.writeLength(producers.idCount(i));
+            writer.writeString(producers.producerName(i));
+            writer.writeLength(producers.idCount(i));
             producers.forEachId(i, (producer, id, entry) -> {
-                to.writeString(id);
-                writeLengthEncodedId(entry, to);
+                writer.writeString(id);
+                writeLengthEncodedId(entry, writer);
             });
         }
-        to.writeLength(producers.idsAdded());
-        to.writeLength(producers.duplicateCount());
+        writer.writeLength(producers.idsAdded());
+        writer.writeLength(producers.duplicateCount());
     }
 
-    private static void writeConsumerGroup(StreamGroup group, boolean hasActiveTime, RdbWriter to) {
-        to.writeString(group.name());
-        writeLengthEncodedId(group.lastDeliveredId(), to);
-        to.writeLength(group.entriesRead());
-        to.writeLength(group.pendingCount());
+    private static void writeConsumerGroup(StreamGroup group, boolean hasActiveTime, RdbWriter writer) {
+        writer.writeString(group.name());
+        writeLengthEncodedId(group.lastDeliveredId(), writer);
+        writer.writeLength(group.entriesRead());
+        writer.writeLength(group.pendingCount());
         for (var pending = group.pendingEntries(); pending.next(); ) {
-            writeRawId(pending.idMs(), pending.idSeq(), to);
-            to.writeLittleEndian(pending.deliveredAtMs(), 8);
-            to.writeLength(pending.deliveryCount());
+            writeRawId(pending.idMs(), pending.idSeq(), writer);
+            writer.writeLittleEndian(pending.deliveredAtMs(), 8);
+            writer.writeLength(pending.deliveryCount());
         }
-        to.writeLength(group.consumerCount());
+        writer.writeLength(group.consumerCount());
         for (int i = 0; i < group.consumerCount(); i++) {
             var consumer = group.consumer(i);
-            to.writeString(consumer.name());
-            to.writeLittleEndian(consumer.seenTimeMs(), 8);
+            writer.writeString(consumer.name());
+            writer.writeLittleEndian(consumer.seenTimeMs(), 8);
             if (hasActiveTime) {
-                to.writeLittleEndian(consumer.activeTimeMs(), 8);
+                writer.writeLittleEndian(consumer.activeTimeMs(), 8);
             }
-            to.writeLength(consumer.pendingCount());
+            writer.writeLength(consumer.pendingCount());
             for (PendingEntries pending = consumer.pendingEntries(); pending.next(); ) {
-                writeRawId(pending.idMs(), pending.idSeq(), to);
+                writeRawId(pending.idMs(), pending.idSeq(), writer);
             }
         }
     }
 
-    private static void writeLengthEncodedId(StreamId id, RdbWriter to) {
-        to.writeLength(id.ms());
-        to.writeLength(id.seq());
+    private static void writeLengthEncodedId(StreamId id, RdbWriter writer) {
+        writer.writeLength(id.ms());
+        writer.writeLength(id.seq());
     }
 
-    private static void writeRawId(long ms, long seq, RdbWriter to) {
-        to.writeLittleEndian(Long.reverseBytes(ms), 8);
-        to.writeLittleEndian(Long.reverseBytes(seq), 8);
+    private static void writeRawId(long ms, long seq, RdbWriter writer) {
+        writer.writeLittleEndian(Long.reverseBytes(ms), 8);
+        writer.writeLittleEndian(Long.reverseBytes(seq), 8);
     }
 }

@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
 public final class RdbString implements AutoCloseable {
     private final Slice view = new Slice();
     private @Nullable ByteBuf decodeBuffer;
-    private @Nullable Arena swapArena;
+    private @Nullable Arena fileBackedArena;
 
-    Slice wrap(long address, int length) {
+    Slice viewOf(long address, int length) {
         return view.point(address, length);
     }
 
     /// Converts a number to text.
     Slice formatNumber(long number) {
-        long text = reserve(Numbers.LONG_TEXT_BYTES_MAX).address();
-        return view.point(text, Numbers.write(text, number));
+        long textAddress = reserveBuffer(Numbers.LONG_TEXT_BYTES_MAX).address();
+        return view.point(textAddress, Numbers.write(textAddress, number));
     }
 
     /// Returns a buffer of `length` bytes for the caller to fill.
-    Slice reserve(int length) {
+    Slice reserveBuffer(int length) {
         var memory = decodeBuffer;
         if (memory == null || memory.capacity() < length) {
             close(); // first, so that the old and the new memory are never in use together
@@ -40,14 +40,14 @@ public final class RdbString implements AutoCloseable {
         return view.point(memory.memoryAddress(), length);
     }
 
-    /// Like [#reserve(int)], for a string that does not fit into the memory limit.
+    /// Like [#reserveBuffer(int)], for a string that does not fit into the memory limit.
     ///
     /// @throws RdbException if the disk has no room
     @SuppressWarnings("MustBeClosedChecker") // close() closes the arena
-    Slice reserveInSwap(int length) throws RdbException {
+    Slice reserveFileBackedBuffer(int length) throws RdbException {
         close();
-        swapArena = Arena.ofShared();
-        var memory = Swap.PROCESS.tryMapBuffer(length, swapArena);
+        fileBackedArena = Arena.ofShared();
+        var memory = Swap.PROCESS.tryMapBuffer(length, fileBackedArena);
         if (memory == null) {
             throw new RdbException("a compressed string does not fit into the memory limit of the process");
         }
@@ -56,9 +56,9 @@ public final class RdbString implements AutoCloseable {
 
     @Override
     public void close() {
-        if (swapArena != null) {
-            swapArena.close();
-            swapArena = null;
+        if (fileBackedArena != null) {
+            fileBackedArena.close();
+            fileBackedArena = null;
         }
         if (decodeBuffer != null) {
             decodeBuffer.release();

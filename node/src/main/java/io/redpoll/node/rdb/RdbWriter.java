@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by one thread at a time. The caller closes it.
 public final class RdbWriter implements AutoCloseable {
-    private static final int INITIAL_BYTES = 4 * 1024;
+    private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
     private static final int HEADER_BYTES = 9;
     private static final int LENGTH_14_BIT_TAG = 0x40;
     private static final int LENGTH_32_BIT_TAG = 0x80;
@@ -63,36 +63,36 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private RdbVersion version = RdbVersion.AUTO;
-    private long nowMs = Access.BEFORE_ANY_EXPIRY;
+    private long fieldExpiryCutoffMs = Access.BEFORE_ANY_EXPIRY;
     private long hashesWithDroppedTtls;
     private @Nullable Lzf compressor;
     private int[] compressibleRanges = new int[0];
     private int compressibleRangesLength;
     private boolean recordsCompressibleRanges;
-    private Consumer<Piece> onSplit = piece -> {};
-    private LongConsumer growthCheck = bytes -> {};
-    private long stringBytesMax = Long.MAX_VALUE;
+    private Consumer<Piece> onPieceComplete = piece -> {};
+    private LongConsumer beforeBufferGrows = bytes -> {};
+    private long unsplitStringBytesMax = Long.MAX_VALUE;
     private int splitThresholdBytes = Integer.MAX_VALUE;
-    private int initialBytes = INITIAL_BYTES;
+    private int initialBufferBytes = INITIAL_BUFFER_BYTES;
     private @Nullable ByteBuf buffer;
     private long startAddress;
     private long nextAddress;
     private long limitAddress;
-    private @Nullable Slice entryKey;
+    private @Nullable Slice currentEntryKey;
 
     /// Sets whether long strings are compressed; off by default.
-    public RdbWriter withCompression(boolean on) {
-        compressor = on ? new Lzf() : null;
+    public RdbWriter withCompression(boolean isEnabled) {
+        compressor = isEnabled ? new Lzf() : null;
         return this;
     }
 
     /// Sets the version of the format. The default is the version that most servers can read.
     ///
-    /// @param nowMs the time of the snapshot. It is needed so that hash fields that have expired are not written as
-    ///     fields without an expiry time.
-    public RdbWriter withVersion(RdbVersion newVersion, long nowMs) {
+    /// @param fieldExpiryCutoffMs the time of the snapshot. It is needed so that hash fields that have expired are
+    ///     not written as fields without an expiry time.
+    public RdbWriter withVersion(RdbVersion newVersion, long fieldExpiryCutoffMs) {
         version = newVersion;
-        this.nowMs = nowMs;
+        this.fieldExpiryCutoffMs = fieldExpiryCutoffMs;
         return this;
     }
 
@@ -107,40 +107,41 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Sets the initial size of each buffer in bytes.
     public RdbWriter withInitialBytes(int bytes) {
-        initialBytes = bytes;
+        initialBufferBytes = bytes;
         return this;
     }
 
     /// Sets whether to record the positions of strings that may be compressed; off by default.
-    public RdbWriter withCompressibleRanges(boolean on) {
-        recordsCompressibleRanges = on;
+    public RdbWriter withRecordingOfStringRanges(boolean isEnabled) {
+        recordsCompressibleRanges = isEnabled;
         return this;
     }
 
-    /// Makes the writer start a new buffer when a buffer of at least `bytes` bytes is full, even in the middle of a
-    /// value. Use [#takePiece()] to get the last buffer.
+    /// Makes the writer start a new buffer when a buffer of at least `pieceBytes` bytes is full, even in the
+    /// middle of a value. Use [#extractPiece()] to get the last buffer.
     ///
-    /// @param stringBytesMax a longer string is spread over several buffers, and is not marked for compression
-    /// @param onSplit receives each full buffer
-    public RdbWriter withSplitting(int bytes, long stringBytesMax, Consumer<Piece> onSplit) {
-        splitThresholdBytes = bytes;
-        this.stringBytesMax = stringBytesMax;
-        this.onSplit = onSplit;
+    /// @param unsplitStringBytesMax a longer string is spread over several buffers, and is not marked for
+    ///     compression
+    /// @param onPieceComplete receives each full buffer
+    public RdbWriter withSplitting(int pieceBytes, long unsplitStringBytesMax, Consumer<Piece> onPieceComplete) {
+        splitThresholdBytes = pieceBytes;
+        this.unsplitStringBytesMax = unsplitStringBytesMax;
+        this.onPieceComplete = onPieceComplete;
         return this;
     }
 
     /// Sets a check that gets the number of bytes by which the buffer is about to grow. It may throw an exception.
-    public void setGrowthCheck(LongConsumer check) {
-        growthCheck = check;
+    public void setBeforeBufferGrows(LongConsumer check) {
+        beforeBufferGrows = check;
     }
 
     /// Like [#takeBuffer()], with the positions of the marked strings.
     @Nullable
-    public Piece takePiece() {
+    public Piece extractPiece() {
         var bytes = takeBuffer();
-        var strings = Arrays.copyOf(compressibleRanges, compressibleRangesLength);
+        var ranges = Arrays.copyOf(compressibleRanges, compressibleRangesLength);
         compressibleRangesLength = 0;
-        return bytes == null ? null : new Piece(bytes, strings);
+        return bytes == null ? null : new Piece(bytes, ranges);
     }
 
     private void addCompressibleRange(int length) {
@@ -171,16 +172,16 @@ public final class RdbWriter implements AutoCloseable {
     /// The bytes that were written, which the caller must release; null if there are none.
     @Nullable
     public ByteBuf takeBuffer() {
-        var taken = buffer;
+        var fullBuffer = buffer;
         int size = size();
-        if (taken == null || size == 0) {
+        if (fullBuffer == null || size == 0) {
             return null;
         }
         buffer = null;
         startAddress = 0;
         nextAddress = 0;
         limitAddress = 0;
-        return taken.writerIndex(size);
+        return fullBuffer.writerIndex(size);
     }
 
     public void writeByte(int value) {
@@ -188,42 +189,43 @@ public final class RdbWriter implements AutoCloseable {
         Memory.putByte(nextAddress++, (byte) value);
     }
 
-    /// Writes the lowest `count` bytes of a number in little-endian order.
-    public void writeLittleEndian(long value, int count) {
-        ensureWritable(count);
-        for (int i = 0; i < count; i++) {
+    /// Writes the lowest `byteCount` bytes of a number in little-endian order.
+    public void writeLittleEndian(long value, int byteCount) {
+        ensureWritable(byteCount);
+        for (int i = 0; i < byteCount; i++) {
             Memory.putByte(nextAddress++, (byte) (value >>> (8 * i)));
         }
     }
 
     /// Writes the header of a file.
     public void writeHeader() {
-        int digits = HEADER_BYTES - version.magicString().length();
-        var text = String.format(Locale.ROOT, "%s%0" + digits + "d", version.magicString(), version.number());
+        int versionDigitCount = HEADER_BYTES - version.magicString().length();
+        var text = String.format(
+                Locale.ROOT, "%s%0" + versionDigitCount + "d", version.magicString(), version.formatVersionNumber());
         ensureWritable(HEADER_BYTES);
         Memory.copy(text.getBytes(StandardCharsets.US_ASCII), 0, nextAddress, HEADER_BYTES);
         nextAddress += HEADER_BYTES;
     }
 
     /// Writes a value's type and, in a file, the key after it.
-    public void writeTypeAndKey(int number) {
-        writeByte(number);
-        if (entryKey != null) {
-            writeString(entryKey);
+    public void writeTypeAndKey(int rdbType) {
+        writeByte(rdbType);
+        if (currentEntryKey != null) {
+            writeString(currentEntryKey);
         }
     }
 
     /// Writes an entry of a file.
-    public void writeEntry(Slice itsKey, ElementIterator value) {
-        entryKey = itsKey;
+    public void writeEntry(Slice key, ElementIterator value) {
+        currentEntryKey = key;
         writeCollection(value);
-        entryKey = null;
+        currentEntryKey = null;
     }
 
     /// Writes an entry of a file.
-    public void writeEntry(Slice itsKey, Slice value) {
+    public void writeEntry(Slice key, Slice value) {
         writeByte(RdbType.STRING);
-        writeString(itsKey);
+        writeString(key);
         writeString(value);
     }
 
@@ -245,8 +247,8 @@ public final class RdbWriter implements AutoCloseable {
         }
     }
 
-    private void writeBigEndian(long value, int count) {
-        for (int i = count - 1; i >= 0; i--) {
+    private void writeBigEndian(long value, int byteCount) {
+        for (int i = byteCount - 1; i >= 0; i--) {
             writeByte((int) (value >>> (8 * i)));
         }
     }
@@ -271,15 +273,16 @@ public final class RdbWriter implements AutoCloseable {
                 return;
             }
         }
-        writeBlob(value);
+        writeNonIntegerString(value);
     }
 
     /// Writes a string, but never in the short form for numbers.
-    void writeBlob(Slice value) {
-        if (value.length() > stringBytesMax) {
+    void writeNonIntegerString(Slice value) {
+        if (value.length() > unsplitStringBytesMax) {
             writeLength(value.length());
-            for (long done = 0; done < value.length(); done += splitThresholdBytes) {
-                writeRaw(value.address() + done, (int) Math.min(splitThresholdBytes, value.length() - done));
+            for (long writtenBytes = 0; writtenBytes < value.length(); writtenBytes += splitThresholdBytes) {
+                writeRaw(value.address() + writtenBytes, (int)
+                        Math.min(splitThresholdBytes, value.length() - writtenBytes));
             }
             return;
         }
@@ -297,26 +300,26 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     /// Copies the bytes of another writer's [Piece], and compresses the strings that are marked in it.
-    public void copyAndCompress(long from, int count, int[] ranges) {
+    public void copyAndCompress(long sourceAddress, int byteCount, int[] ranges) {
         var string = new Slice();
-        int done = 0;
+        int copiedBytes = 0;
         for (int i = 0; i < ranges.length; i += 2) {
-            int content = ranges[i] + encodedLengthBytes(ranges[i + 1]);
-            writeRaw(from + done, ranges[i] - done);
-            writeBlob(string.point(from + content, ranges[i + 1]));
-            done = content + ranges[i + 1];
+            int contentOffset = ranges[i] + encodedLengthBytes(ranges[i + 1]);
+            writeRaw(sourceAddress + copiedBytes, ranges[i] - copiedBytes);
+            writeNonIntegerString(string.point(sourceAddress + contentOffset, ranges[i + 1]));
+            copiedBytes = contentOffset + ranges[i + 1];
         }
-        writeRaw(from + done, count - done);
+        writeRaw(sourceAddress + copiedBytes, byteCount - copiedBytes);
     }
 
     private static int encodedLengthBytes(int value) {
         return value < 64 ? 1 : value < 16384 ? 2 : 5;
     }
 
-    private void writeRaw(long from, int count) {
-        ensureWritable(count);
-        Memory.copy(from, nextAddress, count);
-        nextAddress += count;
+    private void writeRaw(long sourceAddress, int byteCount) {
+        ensureWritable(byteCount);
+        Memory.copy(sourceAddress, nextAddress, byteCount);
+        nextAddress += byteCount;
     }
 
     /// Writes a string without compressing it.
@@ -334,18 +337,19 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private boolean tryWriteCompressed(Lzf lzf, Slice value) {
-        int room = value.length() - COMPRESSION_GAIN_BYTES_MIN;
-        ensureWritable(COMPRESSED_HEADER_BYTES_MAX + (long) room);
-        int start = size();
-        int packed = lzf.compress(value.address(), value.length(), nextAddress + COMPRESSED_HEADER_BYTES_MAX, room);
-        if (packed == 0) {
+        int compressedBytesMax = value.length() - COMPRESSION_GAIN_BYTES_MIN;
+        ensureWritable(COMPRESSED_HEADER_BYTES_MAX + (long) compressedBytesMax);
+        int startOffset = size();
+        int compressedBytes = lzf.compress(
+                value.address(), value.length(), nextAddress + COMPRESSED_HEADER_BYTES_MAX, compressedBytesMax);
+        if (compressedBytes == 0) {
             return false;
         }
         writeByte(COMPRESSED_TAG);
-        writeLength(packed);
+        writeLength(compressedBytes);
         writeLength(value.length());
-        Memory.move(startAddress + start + COMPRESSED_HEADER_BYTES_MAX, nextAddress, packed);
-        nextAddress += packed;
+        Memory.move(startAddress + startOffset + COMPRESSED_HEADER_BYTES_MAX, nextAddress, compressedBytes);
+        nextAddress += compressedBytes;
         return true;
     }
 
@@ -372,7 +376,7 @@ public final class RdbWriter implements AutoCloseable {
                     writeTypeAndKey(RdbType.LIST_QUICKLIST_2);
                     writeLength(1);
                     writeLength(RdbType.QUICKLIST_NODE_PACKED);
-                    writeBlob(packed);
+                    writeNonIntegerString(packed);
                 } else {
                     writeListOrSet(RdbType.LIST, value);
                 }
@@ -420,15 +424,15 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private void writeHashWithoutTtls(ElementIterator value) {
-        int left = 0;
+        int unexpiredFieldCount = 0;
         while (value.next()) {
-            left += isExpired(value) ? 0 : 1;
+            unexpiredFieldCount += isCurrentFieldExpired(value) ? 0 : 1;
         }
         value.restart();
         writeTypeAndKey(RdbType.HASH);
-        writeLength(left);
+        writeLength(unexpiredFieldCount);
         while (value.next()) {
-            if (!isExpired(value)) {
+            if (!isCurrentFieldExpired(value)) {
                 writeString(value.elementName());
                 writeString(value.fieldValue());
             }
@@ -436,8 +440,8 @@ public final class RdbWriter implements AutoCloseable {
         hashesWithDroppedTtls++;
     }
 
-    private boolean isExpired(ElementIterator value) {
-        return value.fieldExpiresAtMs() != Strings.NO_EXPIRY && value.fieldExpiresAtMs() <= nowMs;
+    private boolean isCurrentFieldExpired(ElementIterator value) {
+        return value.fieldExpiresAtMs() != Strings.NO_EXPIRY && value.fieldExpiresAtMs() <= fieldExpiryCutoffMs;
     }
 
     /// Writes a hash with fields that expire. Each time is stored relative to the earliest one, plus 1; 0 means
@@ -447,8 +451,9 @@ public final class RdbWriter implements AutoCloseable {
         writeLittleEndian(value.earliestFieldExpiryMs(), 8);
         writeLength(value.count());
         while (value.next()) {
-            long at = value.fieldExpiresAtMs();
-            writeLength(at == Strings.NO_EXPIRY ? 0 : at - value.earliestFieldExpiryMs() + 1);
+            long fieldExpiresAtMs = value.fieldExpiresAtMs();
+            writeLength(
+                    fieldExpiresAtMs == Strings.NO_EXPIRY ? 0 : fieldExpiresAtMs - value.earliestFieldExpiryMs() + 1);
             writeString(value.elementName());
             writeString(value.fieldValue());
         }
@@ -456,7 +461,7 @@ public final class RdbWriter implements AutoCloseable {
 
     private void writePackedBlock(int type, Slice block) {
         writeTypeAndKey(type);
-        writeBlob(block);
+        writeNonIntegerString(block);
     }
 
     private void writeListOrSet(int type, ElementIterator value) {
@@ -467,30 +472,33 @@ public final class RdbWriter implements AutoCloseable {
         }
     }
 
-    private void ensureWritable(long more) {
-        if (limitAddress - nextAddress < more) {
-            grow(more);
+    private void ensureWritable(long additionalBytes) {
+        if (limitAddress - nextAddress < additionalBytes) {
+            grow(additionalBytes);
         }
     }
 
-    private void grow(long more) {
+    private void grow(long additionalBytes) {
         if (size() >= splitThresholdBytes) {
-            var piece = takePiece();
+            var piece = extractPiece();
             if (piece != null) {
-                onSplit.accept(piece);
+                onPieceComplete.accept(piece);
             }
         }
         int size = size();
-        BufferTooLongException.throwIfTooLong(size + more);
-        growthCheck.accept(Math.max(more, size));
-        var held = buffer == null
-                ? GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, (int) Math.max(initialBytes, more))
-                : GrowingBuffers.ensureWritable(buffer.writerIndex(size), more);
-        buffer = held;
-        startAddress = held.memoryAddress();
+        BufferTooLongException.throwIfTooLong(size + additionalBytes);
+        beforeBufferGrows.accept(Math.max(additionalBytes, size));
+        var grownBuffer = buffer == null
+                ? GrowingBuffers.allocate(
+                        UnpooledByteBufAllocator.DEFAULT, (int) Math.max(initialBufferBytes, additionalBytes))
+                : GrowingBuffers.ensureWritable(buffer.writerIndex(size), additionalBytes);
+        buffer = grownBuffer;
+        startAddress = grownBuffer.memoryAddress();
         nextAddress = startAddress + size;
         limitAddress = startAddress
-                + Math.min(held.capacity(), Math.max(splitThresholdBytes, size + more)); // the next piece begins there
+                + Math.min(
+                        grownBuffer.capacity(),
+                        Math.max(splitThresholdBytes, size + additionalBytes)); // the next piece begins there
     }
 
     @Override

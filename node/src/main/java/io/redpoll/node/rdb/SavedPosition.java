@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param nodeAndShardId the node that wrote the file, and its shard then; the position is meaningless for any other
 /// @param epochs the epochs of the journal up to the offset
-public record SavedPosition(String nodeAndShardId, long offset, EpochTable epochs) {
+public record SavedPosition(String nodeAndShardId, long journalOffset, EpochTable epochs) {
     public static final String AUX_FIELD_NAME = "redpoll-position";
 
     private static final String LOSSY_SUFFIX = "/lossy";
@@ -28,17 +28,17 @@ public record SavedPosition(String nodeAndShardId, long offset, EpochTable epoch
     public SavedPosition asLossy() {
         return nodeAndShardId.endsWith(LOSSY_SUFFIX)
                 ? this
-                : new SavedPosition(nodeAndShardId + LOSSY_SUFFIX, offset, epochs);
+                : new SavedPosition(nodeAndShardId + LOSSY_SUFFIX, journalOffset, epochs);
     }
 
     /// Whether this owner has written the file, lossy or not.
-    public boolean isWrittenBy(String nodeAndShard) {
+    public boolean isWrittenByNodeAndShard(String nodeAndShard) {
         return nodeAndShardId.equals(nodeAndShard) || nodeAndShardId.equals(nodeAndShard + LOSSY_SUFFIX);
     }
 
     public String toAuxValue() {
-        var text = new StringBuilder(nodeAndShardId + " " + offset);
-        for (var start : epochs.starts()) {
+        var text = new StringBuilder(nodeAndShardId + " " + journalOffset);
+        for (var start : epochs.epochStarts()) {
             text.append(' ')
                     .append(start.epoch())
                     .append(':')
@@ -53,19 +53,20 @@ public record SavedPosition(String nodeAndShardId, long offset, EpochTable epoch
     static @Nullable SavedPosition parse(String text) {
         try {
             var words = text.split(" ", 2 + EpochTable.EPOCHS_MAX);
-            var starts = new ArrayList<EpochTable.Start>();
+            var epochStarts = new ArrayList<EpochTable.Start>();
             for (int i = 2; i < words.length; i++) {
                 var parts = words[i].split(":", 3);
-                starts.add(new EpochTable.Start(
+                epochStarts.add(new EpochTable.Start(
                         Long.parseLong(parts[0]),
                         Long.parseLong(parts[1]),
                         URLDecoder.decode(parts[2], StandardCharsets.UTF_8)));
             }
-            long offset = Long.parseLong(words[1]);
-            boolean isValid = !starts.isEmpty()
-                    && offset >= starts.getLast().offset()
-                    && starts.stream().allMatch(start -> EpochTable.isStorable(start.epoch(), start.coordinator()));
-            return isValid ? new SavedPosition(words[0], offset, EpochTable.of(starts)) : null;
+            long journalOffset = Long.parseLong(words[1]);
+            boolean isValid = !epochStarts.isEmpty()
+                    && journalOffset >= epochStarts.getLast().offset()
+                    && epochStarts.stream()
+                            .allMatch(start -> EpochTable.isStorable(start.epoch(), start.coordinator()));
+            return isValid ? new SavedPosition(words[0], journalOffset, EpochTable.of(epochStarts)) : null;
         } catch (IllegalArgumentException | IndexOutOfBoundsException damaged) {
             return null;
         }

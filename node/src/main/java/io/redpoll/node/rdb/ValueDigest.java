@@ -21,14 +21,14 @@ final class ValueDigest implements RdbSink {
         return digest;
     }
 
-    private static long mix(long before, long next) {
-        long mixed = (Long.rotateLeft(before, 23) ^ next) * 0x9e37_79b9_7f4a_7c15L;
+    private static long mix(long hashSoFar, long nextValue) {
+        long mixed = (Long.rotateLeft(hashSoFar, 23) ^ nextValue) * 0x9e37_79b9_7f4a_7c15L;
         mixed = (mixed ^ (mixed >>> 32)) * 0xd6e8_feb8_6659_fd93L;
         return mixed ^ (mixed >>> 29);
     }
 
-    private static long mix(long before, StreamId id) {
-        return mix(mix(before, id.ms()), id.seq());
+    private static long mix(long hashSoFar, StreamId id) {
+        return mix(mix(hashSoFar, id.ms()), id.seq());
     }
 
     @Override
@@ -79,21 +79,21 @@ final class ValueDigest implements RdbSink {
     }
 
     @Override
-    public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
+    public void onStreamEntry(StreamId id, IntFunction<Slice> fieldsAndValues, int fieldCount) {
         digest = mix(digest + 6, id);
-        for (int i = 0; i < 2 * pairs; i++) {
-            digest = mix(digest, words.apply(i).hash());
+        for (int i = 0; i < 2 * fieldCount; i++) {
+            digest = mix(digest, fieldsAndValues.apply(i).hash());
         }
     }
 
     @Override
-    public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean knowsReads) {
-        digest = mix(digest + 7, last);
+    public void onStreamMetadata(StreamId lastId, StreamId maxDeletedId, long entriesAdded, boolean hasEntriesRead) {
+        digest = mix(digest + 7, lastId);
     }
 
     @Override
-    public void onConsumerGroup(Slice name, StreamId delivered, long read) {
-        groupHash = mix(mix(8, name.hash()), delivered);
+    public void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead) {
+        groupHash = mix(mix(8, name.hash()), lastDeliveredId);
         digest += groupHash;
     }
 
@@ -103,7 +103,7 @@ final class ValueDigest implements RdbSink {
     }
 
     @Override
-    public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
+    public void onPendingEntry(StreamId id, long deliveredMs, long deliveryCount) {
         digest += mix(consumerHash, id);
     }
 }

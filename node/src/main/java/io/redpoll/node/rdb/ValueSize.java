@@ -26,26 +26,27 @@ public final class ValueSize implements RdbSink {
     /// The flags and the counters of an entry in a stream, and an id that is far from the first of its chunk.
     private static final int STREAM_ENTRY_OVERHEAD_BYTES = 28;
 
-    private final int listElementBytes;
-    private final long streamEntryBytes;
+    private final int listElementOverheadBytes;
+    private final long streamEntryOverheadBytes;
     private long stringBytes;
 
     /// The blocks of a collection, each of which the allocator rounds up by at most an eighth.
     private long collectionBytes;
 
-    private int streamEntryStringsMax;
-    private long elementBytesMax;
+    private int largestStreamEntryStringCount;
+    private long largestElementBytes;
 
     /// The length of the name of the current group or producer.
     private long groupOrProducerNameBytes;
 
     public ValueSize(EncodingConfig limits) {
-        listElementBytes = LISTPACK_OVERHEAD_BYTES + CHUNK_OVERHEAD_BYTES / limits.listNodeEntriesMax();
-        long byCount = limits.streamNodeEntriesMax() == 0 ? 0 : CHUNK_OVERHEAD_BYTES / limits.streamNodeEntriesMax();
-        long bySize = limits.streamNodeBytesMax() == 0
+        listElementOverheadBytes = LISTPACK_OVERHEAD_BYTES + CHUNK_OVERHEAD_BYTES / limits.listNodeEntriesMax();
+        long overheadByEntryLimit =
+                limits.streamNodeEntriesMax() == 0 ? 0 : CHUNK_OVERHEAD_BYTES / limits.streamNodeEntriesMax();
+        long overheadByByteLimit = limits.streamNodeBytesMax() == 0
                 ? 0
                 : CHUNK_OVERHEAD_BYTES / Math.ceilDiv(limits.streamNodeBytesMax(), CHUNK_OVERHEAD_BYTES);
-        streamEntryBytes = STREAM_ENTRY_OVERHEAD_BYTES + Math.max(byCount, bySize);
+        streamEntryOverheadBytes = STREAM_ENTRY_OVERHEAD_BYTES + Math.max(overheadByEntryLimit, overheadByByteLimit);
     }
 
     public long estimatedBytes() {
@@ -53,17 +54,17 @@ public final class ValueSize implements RdbSink {
     }
 
     /// The most names and values in one entry of a stream.
-    public int streamEntryStringsMax() {
-        return streamEntryStringsMax;
+    public int largestStreamEntryStringCount() {
+        return largestStreamEntryStringCount;
     }
 
     /// The most bytes of several strings that one command must carry together, such as a field and its value.
-    public long elementBytesMax() {
-        return elementBytesMax;
+    public long largestElementBytes() {
+        return largestElementBytes;
     }
 
     private void recordElementSize(long elementBytes) {
-        elementBytesMax = Math.max(elementBytesMax, elementBytes);
+        largestElementBytes = Math.max(largestElementBytes, elementBytes);
     }
 
     @Override
@@ -85,7 +86,7 @@ public final class ValueSize implements RdbSink {
 
     @Override
     public void onListElement(Slice element) {
-        collectionBytes += listElementBytes + element.length();
+        collectionBytes += listElementOverheadBytes + element.length();
     }
 
     @Override
@@ -100,18 +101,19 @@ public final class ValueSize implements RdbSink {
 
     /// Counts shared names for each entry, because the store makes its own chunks, and may not share them.
     @Override
-    public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
-        streamEntryStringsMax = Math.max(streamEntryStringsMax, 2 * pairs);
-        long wordBytes = 0;
-        for (int i = 0; i < 2 * pairs; i++) {
-            wordBytes += LISTPACK_OVERHEAD_BYTES + words.apply(i).length();
+    public void onStreamEntry(StreamId id, IntFunction<Slice> fieldsAndValues, int fieldCount) {
+        largestStreamEntryStringCount = Math.max(largestStreamEntryStringCount, 2 * fieldCount);
+        long fieldAndValueBytes = 0;
+        for (int i = 0; i < 2 * fieldCount; i++) {
+            fieldAndValueBytes +=
+                    LISTPACK_OVERHEAD_BYTES + fieldsAndValues.apply(i).length();
         }
-        recordElementSize(wordBytes);
-        collectionBytes += streamEntryBytes + wordBytes;
+        recordElementSize(fieldAndValueBytes);
+        collectionBytes += streamEntryOverheadBytes + fieldAndValueBytes;
     }
 
     @Override
-    public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean knowsReads) {}
+    public void onStreamMetadata(StreamId lastId, StreamId maxDeletedId, long entriesAdded, boolean hasEntriesRead) {}
 
     @Override
     public void onProducer(Slice name) {
@@ -120,13 +122,13 @@ public final class ValueSize implements RdbSink {
     }
 
     @Override
-    public void onProducerId(Slice id, StreamId entry) {
+    public void onIdempotencyId(Slice id, StreamId entryId) {
         recordElementSize(groupOrProducerNameBytes + id.length());
         collectionBytes += 2L * STREAM_OBJECT_OVERHEAD_BYTES + id.length();
     }
 
     @Override
-    public void onConsumerGroup(Slice name, StreamId delivered, long read) {
+    public void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead) {
         groupOrProducerNameBytes = name.length();
         collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES + name.length();
     }
@@ -138,7 +140,7 @@ public final class ValueSize implements RdbSink {
     }
 
     @Override
-    public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
+    public void onPendingEntry(StreamId id, long deliveredMs, long deliveryCount) {
         collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES;
     }
 }

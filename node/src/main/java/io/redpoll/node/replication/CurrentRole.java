@@ -72,7 +72,7 @@ final class CurrentRole {
     /// Whether this node is not in a cluster, was the last master that it knows of, and waits for an election or for
     /// its result.
     boolean awaitsElection() {
-        long epoch = data.journal().epochs().epoch();
+        long epoch = data.journal().epochHistory().epoch();
         boolean hasMaster = masterState.isMaster() || links.currentLink() != null;
         return !hasMaster
                 && epoch > 0

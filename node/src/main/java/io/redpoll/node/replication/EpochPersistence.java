@@ -32,7 +32,8 @@ public final class EpochPersistence {
 
     /// Accepts the loss of missing writes, and requests a rewrite if the file does not match the new epoch.
     void onEpochBegun() {
-        boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
+        boolean isFirstEpoch =
+                data.journal().epochHistory().epochStarts().size() == 1; // a master's history brings a new base
         if (wasAofEdited && isFirstEpoch && data.recovery().appendOnlyFile().isEnabled()) {
             rewriter.requestFreshRewrite();
         }

@@ -66,12 +66,12 @@ final class LostWritesCheck {
             return false;
         }
         var journal = data.journal();
-        long common = EpochTables.commonOffset(journal.epochs(), journal.end(), replica);
+        long common = EpochTables.commonOffset(journal.epochHistory(), journal.end(), replica);
         // Only an election can compare files without a history.
         boolean mayBeNewer = replica.getHistoryCount() == 0 ? replica.getHasKeys() : common < replica.getOffset();
         if (mayBeNewer) {
             replicaIdWithNewerWrites = replica.getNodeId();
-        } else if (common == journal.epochs().starts().getLast().offset()) {
+        } else if (common == journal.epochHistory().epochStarts().getLast().offset()) {
             failoverPause.endWritePause(writePauseId);
         }
         return mayBeNewer;

@@ -101,7 +101,7 @@ final class MasterLinks implements AutoCloseable {
     }
 
     private GrpcLink createGrpcLink(Master master) {
-        long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().timeoutSeconds());
+        long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().replicationTimeoutSeconds());
         var settings = new FeedReceiver.Settings(
                 ownAddress.host(),
                 ownAddress.port(),

@@ -154,7 +154,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
             if (isDisconnected) {
                 onDisconnected();
             }
-            admitted.start(config.get().timeoutSeconds());
+            admitted.start(config.get().replicationTimeoutSeconds());
         }
 
         private void refuse(Refusal refusal) {

@@ -57,7 +57,7 @@ final class ReplicationSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         boolean isMaster = role.isReportedAsMaster();
-        to.line("role", isMaster ? "master" : "slave");
+        to.addField("role", isMaster ? "master" : "slave");
         if (!isMaster) {
             writeReplicaRoleFields(to);
         }
@@ -69,49 +69,49 @@ final class ReplicationSection implements InfoSection {
         var link = role.masterLink();
         var config = replicationConfig.get();
         var master = role.masterReportedToClients();
-        to.line("master_host", master.host());
-        to.line("master_port", master.port());
+        to.addField("master_host", master.host());
+        to.addField("master_port", master.port());
         if (link == null) {
-            to.line("master_link_status", "down");
+            to.addField("master_link_status", "down");
         } else {
             writeMasterLinkFields(link, to);
         }
-        to.line("slave_priority", config.replicaPriority());
-        to.line("slave_read_only", 1);
-        to.line("replica_announced", config.isReplicaAnnounced());
+        to.addField("slave_priority", config.replicaPriority());
+        to.addField("slave_read_only", 1);
+        to.addField("replica_announced", config.isReplicaAnnounced());
     }
 
     private void writeMasterLinkFields(MasterLink link, InfoLines to) {
         var state = link.linkState();
         boolean isUp = state == FeedReceiver.Link.CONNECTED;
-        to.line("master_link_status", isUp ? "up" : "down");
-        to.line("master_last_io_seconds_ago", isUp ? secondsSince(link.lastHeardAtNs()) : -1);
-        to.line("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
+        to.addField("master_link_status", isUp ? "up" : "down");
+        to.addField("master_last_io_seconds_ago", isUp ? secondsSince(link.lastHeardAtNs()) : -1);
+        to.addField("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
         long offset = link.replicationOffset(data.journal());
-        to.line("slave_read_repl_offset", offset);
-        to.line("slave_repl_offset", offset);
+        to.addField("slave_read_repl_offset", offset);
+        to.addField("slave_repl_offset", offset);
         if (state == FeedReceiver.Link.SYNC) {
-            to.line("master_sync_read_bytes", link.syncReceivedBytes());
+            to.addField("master_sync_read_bytes", link.syncReceivedBytes());
         }
         if (!isUp) {
-            to.line("master_link_down_since_seconds", secondsSince(link.downSinceNs()));
-            to.line("master_link_down_reason", link.linkError().replaceAll("\\p{Cntrl}", " "));
+            to.addField("master_link_down_since_seconds", secondsSince(link.downSinceNs()));
+            to.addField("master_link_down_reason", link.linkError().replaceAll("\\p{Cntrl}", " "));
         }
     }
 
     private void writeReplicas(InfoLines to) {
         var replicas = connectedReplicas.all();
         var config = replicationConfig.get();
-        to.line("connected_slaves", replicas.size());
+        to.addField("connected_slaves", replicas.size());
         if (config.replicasToWriteMin() > 0 && config.replicaLagSecondsMax() > 0) {
-            to.line(
+            to.addField(
                     "min_slaves_good_slaves",
                     connectedReplicas.countInSync(
                             config.replicaLagSecondsMax(), data.monotonicClock().nowNs()));
         }
         int number = 0;
         for (var replica : replicas) {
-            to.line(
+            to.addField(
                     "slave" + number++,
                     "ip=%s,port=%d,state=%s,offset=%d,lag=%d"
                             .formatted(
@@ -127,30 +127,30 @@ final class ReplicationSection implements InfoSection {
         var journal = data.journal();
         var shard = identity.shardId();
         long end = journal.end();
-        long from = journal.backlogStart();
-        to.line("master_failover_state", failover.state().infoName);
-        to.line("master_replid", shard.isEmpty() ? EMPTY_REPLICATION_ID : shard);
-        to.line("master_replid2", EMPTY_REPLICATION_ID);
-        to.line("master_repl_offset", end);
-        to.line("second_repl_offset", -1);
-        to.line("repl_backlog_active", journal.isRecording());
-        to.line("repl_backlog_size", journalConfig.get().backlogBytes());
-        to.line("repl_backlog_first_byte_offset", journal.isRecording() ? from : 0);
-        to.line("repl_backlog_histlen", journal.isRecording() ? end - from : 0);
-        to.line("epoch", journal.epochs().epoch());
-        to.line("durable_offset", journal.file().durable());
-        to.line("cut_off", data.servingState().hasRestriction(ServingState.LEASE_EXPIRED));
-        to.line("undone_bytes", data.recovery().reloader().rolledBackBytes());
-        to.line("undone_file", data.recovery().reloader().rolledBackWritesFile());
+        long from = journal.backlogStartPosition();
+        to.addField("master_failover_state", failover.state().infoName);
+        to.addField("master_replid", shard.isEmpty() ? EMPTY_REPLICATION_ID : shard);
+        to.addField("master_replid2", EMPTY_REPLICATION_ID);
+        to.addField("master_repl_offset", end);
+        to.addField("second_repl_offset", -1);
+        to.addField("repl_backlog_active", journal.isRecording());
+        to.addField("repl_backlog_size", journalConfig.get().replicationBacklogBytes());
+        to.addField("repl_backlog_first_byte_offset", journal.isRecording() ? from : 0);
+        to.addField("repl_backlog_histlen", journal.isRecording() ? end - from : 0);
+        to.addField("epoch", journal.epochHistory().epoch());
+        to.addField("durable_offset", journal.file().durable());
+        to.addField("cut_off", data.servingState().hasRestriction(ServingState.LEASE_EXPIRED));
+        to.addField("undone_bytes", data.recovery().reloader().rolledBackBytes());
+        to.addField("undone_file", data.recovery().reloader().rolledBackWritesFile());
         writeStrictModeFields(to);
     }
 
     private void writeStrictModeFields(InfoLines to) {
         var config = strictGate.config();
-        to.line("replication_mode", config.isStrict() ? "strict" : "async");
+        to.addField("replication_mode", config.isStrict() ? "strict" : "async");
         if (config.isStrict()) {
-            to.line("strict_replicas", config.requiredReplicas());
-            to.line("strict_state", servingChecks.strictModeStatus());
+            to.addField("strict_replicas", config.requiredReplicas());
+            to.addField("strict_state", servingChecks.strictModeStatus());
         }
     }
 

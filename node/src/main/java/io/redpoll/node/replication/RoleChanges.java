@@ -87,7 +87,7 @@ final class RoleChanges {
         synchronized (role) {
             startupFiles = StartFiles.of(loaded, data, identity, replyGates.strictConfig());
             masterLinks.setHasCompleteCopy(startupFiles.areComplete());
-            if (loaded != null && loaded.isEdited()) {
+            if (loaded != null && loaded.wasExternallyEdited()) {
                 epochPersistence.markAofEdited();
             }
             if (!data.servingState().isClusterEnabled()) {

@@ -66,7 +66,7 @@ final class SentinelRequests {
     PromiseReply promiseEpoch(PromiseRequest request) throws IOException {
         synchronized (role) {
             var reply = role.promiseEpoch(request).toBuilder();
-            if (!EpochTables.foreignShardOfLastEpoch(data.journal().epochs(), identity.shardId())
+            if (!EpochTables.foreignShardOfLastEpoch(data.journal().epochHistory(), identity.shardId())
                     .isEmpty()) {
                 reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
             } else {

@@ -95,7 +95,7 @@ final class StandaloneRole {
 
     private String replicaOfSetting() {
         return config.get()
-                .master()
+                .masterAddress()
                 .map(master -> master.host() + " " + master.port())
                 .orElse("");
     }
@@ -109,7 +109,7 @@ final class StandaloneRole {
             return last.followedMaster();
         }
         return config.get()
-                .master()
+                .masterAddress()
                 .map(master -> Master.atAddress(master.host(), master.port()))
                 .orElse(null);
     }
@@ -143,16 +143,16 @@ final class StandaloneRole {
             effects.holdCommands();
             return;
         }
-        if (loaded != null && loaded.isEdited()) {
+        if (loaded != null && loaded.wasExternallyEdited()) {
             epoch = Math.max(epoch, loaded.lastEpoch() + 1);
         }
         var coordinator = role.newCoordinatorNameForSelf();
         // A file with a later epoch is a copy from another node, as after a restore into an empty directory.
         boolean isFromSnapshot = loaded == null
-                ? hasSentinels() || !data.journal().epochs().starts().isEmpty()
-                : data.journal().epochs().epoch() > epoch;
-        epoch = Math.max(epoch, data.journal().epochs().epoch());
-        boolean isMemoryLost = strict.usesMemoryDurability() && (loaded == null || !loaded.isEdited());
+                ? hasSentinels() || !data.journal().epochHistory().epochStarts().isEmpty()
+                : data.journal().epochHistory().epoch() > epoch;
+        epoch = Math.max(epoch, data.journal().epochHistory().epoch());
+        boolean isMemoryLost = strict.usesMemoryDurability() && (loaded == null || !loaded.wasExternallyEdited());
         if (isFromSnapshot || isOld || isMemoryLost) {
             coordinator += EpochTables.FROM_SNAPSHOT_SUFFIX;
         }
@@ -174,12 +174,12 @@ final class StandaloneRole {
     /// killed between a full resynchronization and the end of the first rewrite, so that the file has the data
     /// from before. Its epoch is higher if REPLICAOF has named a master with a lower one.
     private static boolean aofEndsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult loaded) {
-        return loaded != null && !loaded.isEdited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
+        return loaded != null && !loaded.wasExternallyEdited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
     }
 
     /// Whether the append-only file has no epoch, because it was made from an RDB file of unknown age.
     private static boolean wasAofCreatedFromRdb(@Nullable AofLoadResult loaded) {
-        return loaded != null && loaded.isEdited() && loaded.lastEpoch() == 0;
+        return loaded != null && loaded.wasExternallyEdited() && loaded.lastEpoch() == 0;
     }
 
     /// Whether sentinels have watched this node, even if they do not reach it now. Any thread may ask.
@@ -193,7 +193,7 @@ final class StandaloneRole {
         var saved = savedRole;
         return saved != null
                 && saved.hasSentinels()
-                && saved.masterEpoch() != data.journal().epochs().epoch()
+                && saved.masterEpoch() != data.journal().epochHistory().epoch()
                 && !identity.isLastEpochSelfPromoted();
     }
 

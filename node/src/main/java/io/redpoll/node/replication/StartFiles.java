@@ -32,15 +32,19 @@ record StartFiles(
         boolean areComplete =
                 loaded != null && isIntact && !loaded.mayLackRecentWrites() && !strict.usesMemoryDurability();
         Position end;
-        if (loaded == null || (loaded.isEdited() && loaded.lastEpoch() == 0)) {
+        if (loaded == null || (loaded.wasExternallyEdited() && loaded.lastEpoch() == 0)) {
             end = endOfRdbFile(data, identity);
-        } else if (loaded.isEdited()) {
+        } else if (loaded.wasExternallyEdited()) {
             end = endOfEditedAof(loaded, identity, strict);
         } else {
             end = isIntact && !areComplete ? data.endOfWrites() : null;
         }
         return new StartFiles(
-                areComplete, end, data.journalPosition(), data.journal().file().resetGeneration(), identity.shardId());
+                areComplete,
+                end,
+                data.journalPosition(),
+                data.journal().file().journalResetCount(),
+                identity.shardId());
     }
 
     private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
@@ -48,7 +52,7 @@ record StartFiles(
         return saved != null
                         && EpochTables.foreignShardOfLastEpoch(saved.epochs(), identity.shardId())
                                 .isEmpty()
-                ? EpochTables.endOfWrites(saved.epochs(), saved.offset())
+                ? EpochTables.endOfWrites(saved.epochs(), saved.journalOffset())
                 : null;
     }
 
@@ -67,7 +71,7 @@ record StartFiles(
     /// [#endOfIncompleteFiles()], as long as the node has the data of these files and is in the same shard.
     Optional<Position> filesEndIfDataUnchanged(LocalData data, NodeIdentity identity) {
         boolean isUnchanged = data.journalPosition().equals(journalEnd)
-                && data.journal().file().resetGeneration() == journalGeneration
+                && data.journal().file().journalResetCount() == journalGeneration
                 && identity.shardId().equals(shardId)
                 && !data.recovery().missingWrites().hasAny();
         return isUnchanged ? Optional.ofNullable(endOfIncompleteFiles) : Optional.empty();

@@ -30,7 +30,7 @@ final class TakeOver {
     /// Makes this replica the master, because its master has received FAILOVER. The request may be repeated.
     LeadReply becomeMaster(TakeOverRequest request) throws IOException {
         synchronized (role) {
-            boolean hasBegun = data.journal().epochs().starts().stream()
+            boolean hasBegun = data.journal().epochHistory().epochStarts().stream()
                     .anyMatch(start -> start.epoch() == request.getEpoch()
                             && start.coordinator().equals(request.getCoordinator()));
             if (hasBegun && role.isMaster()) {

@@ -115,7 +115,7 @@ public final class AclLog {
 
     /// The latest entries, at most `count`.
     synchronized List<Entry> latestEntries(int count) {
-        return entries.latest(count);
+        return entries.latestEntries(count);
     }
 
     synchronized void clear() {

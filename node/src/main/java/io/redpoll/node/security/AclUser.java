@@ -76,7 +76,7 @@ public final class AclUser implements Authorization.UserWithRules {
     /// The heap that a user takes without its rules. The configuration has a second copy of its text, and
     /// CONFIG REWRITE a quoted one.
     static long heapBytesWithoutRules(String name) {
-        return OBJECT_OVERHEAD_BYTES + 2 * (name.length() + ConfigWords.escapeOverheadMax(name));
+        return OBJECT_OVERHEAD_BYTES + 2 * (name.length() + ConfigWords.escapeOverheadCharsMax(name));
     }
 
     /// An estimate of the heap that the user takes.

@@ -42,7 +42,7 @@ public final class AuditLog implements AutoCloseable {
 
     private final Clock clock;
     private final BlockingQueue<String> queuedLines = new LinkedBlockingQueue<>();
-    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.BYTES_MAX);
+    private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.HEAP_BYTES_MAX);
     private final AtomicLong droppedLines = new AtomicLong();
     private final @Nullable Thread writerThread;
 

@@ -185,7 +185,7 @@ final class CommandRules {
     /// A rule for a first argument is also in [#allowedFirstArguments].
     private static long heapBytesOf(String rule) {
         long bytes = STRING_OVERHEAD_BYTES + rule.length();
-        return rule.contains("|") ? 3 * bytes + 2 * ConfigWords.escapeOverheadMax(rule) : bytes;
+        return rule.contains("|") ? 3 * bytes + 2 * ConfigWords.escapeOverheadCharsMax(rule) : bytes;
     }
 
     /// The format of ACL LIST.

@@ -19,7 +19,7 @@ final class GlobPattern {
     GlobPattern(String text) {
         this.text = text;
         this.bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        this.heapBytes = OBJECT_OVERHEAD_BYTES + 3L * text.length() + 2 * ConfigWords.escapeOverheadMax(text);
+        this.heapBytes = OBJECT_OVERHEAD_BYTES + 3L * text.length() + 2 * ConfigWords.escapeOverheadCharsMax(text);
     }
 
     long heapBytes() {

@@ -163,7 +163,7 @@ final class ClientOutput {
     /// checked here, because it applies only to replies that were already sent.
     boolean acceptReplyOrClose(long bytes) {
         long hardBytes =
-                limits.outputLimit(session.subscriptions().isSubscriber()).hardBytes();
+                limits.outputLimit(session.subscriptions().isSubscriber()).hardLimitBytes();
         long unreadBytes = socketPendingBytes() + bytes;
         boolean isOverLimit = hardBytes > 0 && unreadBytes > hardBytes;
         if (!isOverLimit && sessions.budget().tryMakeRoomForReply(session, bytes)) {

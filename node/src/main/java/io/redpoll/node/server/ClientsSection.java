@@ -46,24 +46,24 @@ public final class ClientsSection implements InfoSection {
             var transaction = session.transaction();
             watching += transaction == null || transaction.watchedKeyCount() == 0 ? 0 : 1;
         }
-        to.line("connected_clients", sessions.count() - replicas)
-                .line("cluster_connections", 0)
-                .line("maxclients", limits.clientsMax())
-                .line("client_recent_max_input_buffer", input)
-                .line("client_recent_max_output_buffer", output)
-                .line(
+        to.addField("connected_clients", sessions.count() - replicas)
+                .addField("cluster_connections", 0)
+                .addField("maxclients", limits.clientsMax())
+                .addField("client_recent_max_input_buffer", input)
+                .addField("client_recent_max_output_buffer", output)
+                .addField(
                         "blocked_clients",
                         sessions.all().stream().filter(Session::isWaiting).count())
-                .line(
+                .addField(
                         "tracking_clients",
                         sessions.all().stream()
                                 .filter(session -> session.subscriptions().tracking() != null)
                                 .count())
-                .line("pubsub_clients", subscribers)
-                .line("watching_clients", watching)
-                .line("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
-                .line("total_watched_keys", watches == null ? 0 : watches.watchedKeyCount())
-                .line("total_blocking_keys", waits == null ? 0 : waits.keyCount())
-                .line("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keysFailingWaitersOnDeletion());
+                .addField("pubsub_clients", subscribers)
+                .addField("watching_clients", watching)
+                .addField("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
+                .addField("total_watched_keys", watches == null ? 0 : watches.watchedKeyCount())
+                .addField("total_blocking_keys", waits == null ? 0 : waits.keyCount())
+                .addField("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keysFailingWaitersOnDeletion());
     }
 }

@@ -81,7 +81,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public long argumentBytesMax() {
-        return serverConfig.bulkBytesMax();
+        return serverConfig.bulkStringBytesMax();
     }
 
     @Override
@@ -102,8 +102,8 @@ public final class ConfiguredLimits implements ServerLimits {
     @Override
     public OutputLimits.Limit outputLimit(boolean isSubscriber) {
         return isSubscriber
-                ? serverConfig.outputLimits().pubsub()
-                : serverConfig.outputLimits().normal();
+                ? serverConfig.outputLimits().subscriberLimit()
+                : serverConfig.outputLimits().normalClientLimit();
     }
 
     @Override
@@ -135,6 +135,6 @@ public final class ConfiguredLimits implements ServerLimits {
 
     /// `client-output-buffer-limit pubsub`, the hard limit; 0 is none.
     public long subscriberOutputBytesMax() {
-        return serverConfig.outputLimits().pubsub().hardBytes();
+        return serverConfig.outputLimits().subscriberLimit().hardLimitBytes();
     }
 }

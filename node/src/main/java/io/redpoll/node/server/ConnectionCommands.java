@@ -195,7 +195,7 @@ public final class ConnectionCommands implements Family {
         reply.bulk("server");
         reply.bulk(helloInfo.dialect().serverName());
         reply.bulk("version");
-        reply.bulk(helloInfo.dialect().version());
+        reply.bulk(helloInfo.dialect().serverVersion());
         reply.bulk("proto");
         reply.integer(reply.protocol());
         reply.bulk("id");

@@ -22,11 +22,11 @@ public final class CpuSection implements InfoSection {
         } catch (IOException e) {
             return;
         }
-        to.line("used_cpu_sys", spent.systemMs() / MS_PER_SECOND, 6)
-                .line("used_cpu_user", spent.userMs() / MS_PER_SECOND, 6)
-                .line("used_cpu_sys_children", 0, 6)
-                .line("used_cpu_user_children", 0, 6)
-                .line("used_cpu_sys_main_thread", 0, 6)
-                .line("used_cpu_user_main_thread", 0, 6);
+        to.addField("used_cpu_sys", spent.systemMs() / MS_PER_SECOND, 6)
+                .addField("used_cpu_user", spent.userMs() / MS_PER_SECOND, 6)
+                .addField("used_cpu_sys_children", 0, 6)
+                .addField("used_cpu_user_children", 0, 6)
+                .addField("used_cpu_sys_main_thread", 0, 6)
+                .addField("used_cpu_user_main_thread", 0, 6);
     }
 }

@@ -19,6 +19,6 @@ public final class ErrorsSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        counters.errorsByCode().forEach((code, count) -> to.line("errorstat_" + code, "count=" + count));
+        counters.errorCountsByCode().forEach((code, count) -> to.addField("errorstat_" + code, "count=" + count));
     }
 }

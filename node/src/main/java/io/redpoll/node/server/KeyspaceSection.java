@@ -24,7 +24,7 @@ public final class KeyspaceSection implements InfoSection {
             if (keys > 0) {
                 long hashesWithFieldExpiry = keyspace.hashesWithExpiringFields(db);
                 // Old monitoring tools do not understand the last field, which Redis has since 7.4.
-                to.line(
+                to.addField(
                         "db" + db,
                         "keys=" + keys + ",expires=" + keyspace.volatileKeyCount(db) + ",avg_ttl=0"
                                 + (hashesWithFieldExpiry > 0 ? ",subexpiry=" + hashesWithFieldExpiry : ""));

@@ -107,9 +107,12 @@ public final class RespServer implements AutoCloseable {
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
     public void listen(ServerConfig config) throws IOException {
         listen(config.bindAddresses(), config.port(), config.tlsPort(), config.tcpBacklog());
-        if (!config.unixSocket().isEmpty()) {
+        if (!config.unixSocketPath().isEmpty()) {
             listeners.listenUnix(
-                    config.unixSocket(), config.unixSocketPermissions(), config.unixSocketGroup(), config.tcpBacklog());
+                    config.unixSocketPath(),
+                    config.unixSocketPermissions(),
+                    config.unixSocketGroup(),
+                    config.tcpBacklog());
         }
         if (!isListening()) {
             throw new IOException("Configured to not listen anywhere, exiting.");

@@ -50,7 +50,7 @@ public interface ServerLimits extends ClientBudget.Limits {
 
     /// `client-output-buffer-limit`: how much unread output a client may have.
     default OutputLimits.Limit outputLimit(boolean isSubscriber) {
-        return isSubscriber ? OutputLimits.DEFAULT.pubsub() : OutputLimits.DEFAULT.normal();
+        return isSubscriber ? OutputLimits.DEFAULT.subscriberLimit() : OutputLimits.DEFAULT.normalClientLimit();
     }
 
     /// `timeout`: seconds after which an idle client is disconnected; 0 means never.

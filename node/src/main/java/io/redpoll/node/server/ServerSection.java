@@ -55,46 +55,46 @@ public final class ServerSection implements InfoSection {
         long nowUs = clock.nowUs();
         long upSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNs);
         var dialect = helloInfo.dialect();
-        to.line("redis_version", dialect.redisVersion());
+        to.addField("redis_version", dialect.reportedRedisVersion());
         if (dialect == Dialect.VALKEY) {
-            to.line("server_name", dialect.serverName()).line("valkey_version", dialect.version());
+            to.addField("server_name", dialect.serverName()).addField("valkey_version", dialect.serverVersion());
         } else {
-            to.line("server_name", "redpoll");
+            to.addField("server_name", "redpoll");
         }
-        to.line("redpoll_version", Version.VERSION)
-                .line("redis_git_sha1", "00000000")
-                .line("redis_git_dirty", 0)
-                .line("redis_build_id", "0")
-                .line("redis_mode", helloInfo.mode())
-                .line(
+        to.addField("redpoll_version", Version.VERSION)
+                .addField("redis_git_sha1", "00000000")
+                .addField("redis_git_dirty", 0)
+                .addField("redis_build_id", "0")
+                .addField("redis_mode", helloInfo.mode())
+                .addField(
                         "os",
                         systemProperty("os.name") + " " + systemProperty("os.version") + " "
                                 + systemProperty("os.arch"))
-                .line("arch_bits", 64)
-                .line("monotonic_clock", "System.nanoTime")
-                .line("multiplexing_api", Epoll.isAvailable() ? "epoll" : "nio")
-                .line("atomicvar_api", "VarHandle")
-                .line("gcc_version", "0.0.0")
-                .line("java_version", systemProperty("java.version"))
-                .line("process_id", ProcessHandle.current().pid())
-                .line("process_supervised", ServiceManager.isSupervisedBySystemd(supervisedMode) ? "systemd" : "no")
-                .line("run_id", runId)
-                .line("tcp_port", port.getAsInt())
-                .line("server_time_usec", nowUs)
-                .line("uptime_in_seconds", upSeconds)
-                .line("uptime_in_days", TimeUnit.SECONDS.toDays(upSeconds))
-                .line("hz", 10)
-                .line("configured_hz", 10)
-                .line("lru_clock", (nowUs / 1_000_000) & 0xff_ffff)
-                .line("executable", ProcessHandle.current().info().command().orElse(""))
-                .line(
+                .addField("arch_bits", 64)
+                .addField("monotonic_clock", "System.nanoTime")
+                .addField("multiplexing_api", Epoll.isAvailable() ? "epoll" : "nio")
+                .addField("atomicvar_api", "VarHandle")
+                .addField("gcc_version", "0.0.0")
+                .addField("java_version", systemProperty("java.version"))
+                .addField("process_id", ProcessHandle.current().pid())
+                .addField("process_supervised", ServiceManager.isSupervisedBySystemd(supervisedMode) ? "systemd" : "no")
+                .addField("run_id", runId)
+                .addField("tcp_port", port.getAsInt())
+                .addField("server_time_usec", nowUs)
+                .addField("uptime_in_seconds", upSeconds)
+                .addField("uptime_in_days", TimeUnit.SECONDS.toDays(upSeconds))
+                .addField("hz", 10)
+                .addField("configured_hz", 10)
+                .addField("lru_clock", (nowUs / 1_000_000) & 0xff_ffff)
+                .addField("executable", ProcessHandle.current().info().command().orElse(""))
+                .addField(
                         "config_file",
                         configFile == null ? "" : configFile.toAbsolutePath().toString())
-                .line("io_threads_active", 0)
-                .line("availability_zone", helloInfo.availabilityZone());
+                .addField("io_threads_active", 0)
+                .addField("availability_zone", helloInfo.availabilityZone());
         var bindings = listenerInfoLines.get();
         for (int i = 0; i < bindings.size(); i++) {
-            to.line("listener" + i, bindings.get(i));
+            to.addField("listener" + i, bindings.get(i));
         }
     }
 

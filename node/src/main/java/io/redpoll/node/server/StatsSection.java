@@ -78,7 +78,7 @@ public final class StatsSection implements InfoSection {
     /// Samples the counters for the fields that show rates per second. Called periodically.
     public void sampleRates() {
         long nowNs = System.nanoTime();
-        commandRate.addSample(nowNs, counters.sumOverLoops(loop -> loop.processedCommands));
+        commandRate.addSample(nowNs, counters.sumOverEventLoops(loop -> loop.processedCommands));
         inputByteRate.addSample(nowNs, sessions.bytesReceived());
         outputByteRate.addSample(nowNs, sessions.bytesSent());
         socketReadRate.addSample(nowNs, sessions.socketReadCount());
@@ -97,71 +97,71 @@ public final class StatsSection implements InfoSection {
                 now.fullSyncs() - before.fullSyncs(),
                 now.partialSyncs() - before.partialSyncs(),
                 now.refusedPartialSyncs() - before.refusedPartialSyncs());
-        to.line("total_connections_received", sessions.acceptedCount())
-                .line("total_commands_processed", counters.sumOverLoops(loop -> loop.processedCommands))
-                .line("instantaneous_ops_per_sec", commandRate.perSecond())
-                .line("total_net_input_bytes", sessions.bytesReceived())
-                .line("total_net_output_bytes", sessions.bytesSent())
-                .line("total_net_repl_input_bytes", 0)
-                .line("total_net_repl_output_bytes", 0)
-                .line("instantaneous_input_kbps", inputByteRate.perSecond() / 1024.0, 2)
-                .line("instantaneous_output_kbps", outputByteRate.perSecond() / 1024.0, 2)
-                .line("instantaneous_input_repl_kbps", 0, 2)
-                .line("instantaneous_output_repl_kbps", 0, 2)
-                .line("rejected_connections", sessions.rejectedCount())
-                .line("sync_full", synchronizations.fullSyncs())
-                .line("sync_partial_ok", synchronizations.partialSyncs())
-                .line("sync_partial_err", synchronizations.refusedPartialSyncs())
-                .line("expired_keys", counters.expiredKeys.sum())
-                .line("expired_subkeys", counters.expiredSubkeys.sum())
-                .line("expired_stale_perc", 0, 2)
-                .line("expired_time_cap_reached_count", 0)
-                .line("expire_cycle_cpu_milliseconds", counters.expiryDurationNs.sum() / 1_000_000)
-                .line("evicted_keys", counters.evictedKeys.sum())
-                .line("evicted_clients", sessions.budget().evictionCount())
-                .line("evicted_scripts", counters.evictedScripts.sum())
-                .line("client_query_buffer_limit_disconnections", sessions.queryLimitDisconnections())
-                .line("client_output_buffer_limit_disconnections", sessions.outputLimitDisconnections())
-                .line("total_eviction_exceeded_time", 0)
-                .line("current_eviction_exceeded_time", 0)
-                .line("keyspace_hits", counters.sumOverLoops(loop -> loop.keyspaceHits))
-                .line("keyspace_misses", counters.sumOverLoops(loop -> loop.keyspaceMisses))
-                .line("pubsub_channels", channels.channelCount())
-                .line("pubsub_patterns", channels.patternCount())
-                .line("pubsubshard_channels", channels.shardChannelCount())
-                .line("latest_fork_usec", 0)
-                .line("total_forks", 0);
+        to.addField("total_connections_received", sessions.acceptedCount())
+                .addField("total_commands_processed", counters.sumOverEventLoops(loop -> loop.processedCommands))
+                .addField("instantaneous_ops_per_sec", commandRate.ratePerSecond())
+                .addField("total_net_input_bytes", sessions.bytesReceived())
+                .addField("total_net_output_bytes", sessions.bytesSent())
+                .addField("total_net_repl_input_bytes", 0)
+                .addField("total_net_repl_output_bytes", 0)
+                .addField("instantaneous_input_kbps", inputByteRate.ratePerSecond() / 1024.0, 2)
+                .addField("instantaneous_output_kbps", outputByteRate.ratePerSecond() / 1024.0, 2)
+                .addField("instantaneous_input_repl_kbps", 0, 2)
+                .addField("instantaneous_output_repl_kbps", 0, 2)
+                .addField("rejected_connections", sessions.rejectedCount())
+                .addField("sync_full", synchronizations.fullSyncs())
+                .addField("sync_partial_ok", synchronizations.partialSyncs())
+                .addField("sync_partial_err", synchronizations.refusedPartialSyncs())
+                .addField("expired_keys", counters.expiredKeys.sum())
+                .addField("expired_subkeys", counters.expiredHashFields.sum())
+                .addField("expired_stale_perc", 0, 2)
+                .addField("expired_time_cap_reached_count", 0)
+                .addField("expire_cycle_cpu_milliseconds", counters.expiryCycleTotalNs.sum() / 1_000_000)
+                .addField("evicted_keys", counters.evictedKeys.sum())
+                .addField("evicted_clients", sessions.budget().evictionCount())
+                .addField("evicted_scripts", counters.evictedScripts.sum())
+                .addField("client_query_buffer_limit_disconnections", sessions.queryLimitDisconnections())
+                .addField("client_output_buffer_limit_disconnections", sessions.outputLimitDisconnections())
+                .addField("total_eviction_exceeded_time", 0)
+                .addField("current_eviction_exceeded_time", 0)
+                .addField("keyspace_hits", counters.sumOverEventLoops(loop -> loop.keyspaceHits))
+                .addField("keyspace_misses", counters.sumOverEventLoops(loop -> loop.keyspaceMisses))
+                .addField("pubsub_channels", channels.channelCount())
+                .addField("pubsub_patterns", channels.patternCount())
+                .addField("pubsubshard_channels", channels.shardChannelCount())
+                .addField("latest_fork_usec", 0)
+                .addField("total_forks", 0);
         for (var name : ALWAYS_ZERO_FIELDS) {
-            to.line(name, 0);
+            to.addField(name, 0);
         }
         var defrag = defragStatistics.get();
-        to.line("active_defrag_hits", defrag.blocksMoved())
-                .line("active_defrag_misses", defrag.blocksNotMoved())
-                .line("active_defrag_key_hits", defrag.keysMoved())
-                .line("active_defrag_key_misses", defrag.keysNotMoved())
-                .line("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
-                .line("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
-        long commandUs = counters.sumOverLoops(loop -> loop.commandCounters.totalDurationUs());
-        to.line("eventloop_cycles", sessions.socketReadCount())
-                .line("eventloop_duration_sum", commandUs)
-                .line("eventloop_duration_cmd_sum", commandUs)
-                .line("instantaneous_eventloop_cycles_per_sec", socketReadRate.perSecond())
-                .line("instantaneous_eventloop_duration_usec", 0);
-        to.line("tracking_total_keys", tracking == null ? 0 : tracking.keyCount())
-                .line("tracking_total_items", tracking == null ? 0 : tracking.keySessionPairCount())
-                .line("tracking_total_prefixes", tracking == null ? 0 : tracking.prefixCount())
-                .line("unexpected_error_replies", 0)
-                .line("total_error_replies", counters.totalErrorCount())
-                .line("dump_payload_sanitizations", 0)
-                .line("total_reads_processed", sessions.socketReadCount())
-                .line("total_writes_processed", sessions.socketWriteCount())
-                .line("io_threaded_reads_processed", 0)
-                .line("io_threaded_writes_processed", 0)
-                .line("reply_buffer_shrinks", 0)
-                .line("reply_buffer_expands", 0)
-                .line("acl_access_denied_auth", aclLog.denialCount(Denial.Reason.AUTH))
-                .line("acl_access_denied_cmd", aclLog.denialCount(Denial.Reason.COMMAND))
-                .line("acl_access_denied_key", aclLog.denialCount(Denial.Reason.KEY))
-                .line("acl_access_denied_channel", aclLog.denialCount(Denial.Reason.CHANNEL));
+        to.addField("active_defrag_hits", defrag.blocksMoved())
+                .addField("active_defrag_misses", defrag.blocksNotMoved())
+                .addField("active_defrag_key_hits", defrag.keysMoved())
+                .addField("active_defrag_key_misses", defrag.keysNotMoved())
+                .addField("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
+                .addField("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
+        long commandUs = counters.sumOverEventLoops(loop -> loop.commandCounters.totalDurationUs());
+        to.addField("eventloop_cycles", sessions.socketReadCount())
+                .addField("eventloop_duration_sum", commandUs)
+                .addField("eventloop_duration_cmd_sum", commandUs)
+                .addField("instantaneous_eventloop_cycles_per_sec", socketReadRate.ratePerSecond())
+                .addField("instantaneous_eventloop_duration_usec", 0);
+        to.addField("tracking_total_keys", tracking == null ? 0 : tracking.keyCount())
+                .addField("tracking_total_items", tracking == null ? 0 : tracking.keySessionPairCount())
+                .addField("tracking_total_prefixes", tracking == null ? 0 : tracking.prefixCount())
+                .addField("unexpected_error_replies", 0)
+                .addField("total_error_replies", counters.totalErrorCount())
+                .addField("dump_payload_sanitizations", 0)
+                .addField("total_reads_processed", sessions.socketReadCount())
+                .addField("total_writes_processed", sessions.socketWriteCount())
+                .addField("io_threaded_reads_processed", 0)
+                .addField("io_threaded_writes_processed", 0)
+                .addField("reply_buffer_shrinks", 0)
+                .addField("reply_buffer_expands", 0)
+                .addField("acl_access_denied_auth", aclLog.denialCount(Denial.Reason.AUTH))
+                .addField("acl_access_denied_cmd", aclLog.denialCount(Denial.Reason.COMMAND))
+                .addField("acl_access_denied_key", aclLog.denialCount(Denial.Reason.KEY))
+                .addField("acl_access_denied_channel", aclLog.denialCount(Denial.Reason.CHANNEL));
     }
 }

@@ -45,12 +45,12 @@ public final class TlsSection implements InfoSection {
 
     private static void writeCertificateFields(
             String name, @Nullable X509Certificate certificate, long nowMs, InfoLines to) {
-        to.line(
+        to.addField(
                 "tls_" + name + "_cert_serial",
                 certificate == null
                         ? "none"
                         : Ascii.toUpperCase(certificate.getSerialNumber().toString(16)));
-        to.line(
+        to.addField(
                 "tls_" + name + "_cert_expires_in_seconds",
                 certificate == null ? 0 : (certificate.getNotAfter().toInstant().toEpochMilli() - nowMs) / 1000);
     }

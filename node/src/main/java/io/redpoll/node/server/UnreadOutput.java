@@ -20,10 +20,10 @@ final class UnreadOutput {
     /// @param bytes the number of bytes that the client has not read
     /// @param nowNs the current time of the monotonic clock
     boolean exceedsLimit(long bytes, OutputLimits.Limit limit, long nowNs) {
-        if (limit.hardBytes() > 0 && bytes > limit.hardBytes()) {
+        if (limit.hardLimitBytes() > 0 && bytes > limit.hardLimitBytes()) {
             return true;
         }
-        if (limit.softBytes() == 0 || bytes <= limit.softBytes()) {
+        if (limit.softLimitBytes() == 0 || bytes <= limit.softLimitBytes()) {
             reset();
             return false;
         }
@@ -31,6 +31,6 @@ final class UnreadOutput {
             isAboveSoftLimit = true;
             aboveSoftLimitSinceNs = nowNs;
         }
-        return nowNs - aboveSoftLimitSinceNs > TimeUnit.SECONDS.toNanos(limit.softSeconds());
+        return nowNs - aboveSoftLimitSinceNs > TimeUnit.SECONDS.toNanos(limit.softLimitSeconds());
     }
 }

@@ -43,10 +43,10 @@ public final class UserAccounts implements AutoCloseable {
         auditLog = aclConfig.auditLogFile().isEmpty()
                 ? new AuditLog()
                 : new AuditLog(directory.resolve(aclConfig.auditLogFile()), clock);
-        aclLog = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::format, clock, auditLog);
-        users = new Users(aclLog, () -> AclConfig.of(config).allowsAllChannels());
+        aclLog = new AclLog(() -> AclConfig.of(config).aclLogEntriesMax(), ClientLine::format, clock, auditLog);
+        users = new Users(aclLog, () -> AclConfig.of(config).allowsAllChannelsByDefault());
         users.setDefaultPasswords(SecurityConfig.of(config).passwords());
-        users.setClusterSecrets(config.subscribe(ClusterConfig::secrets, users::setClusterSecrets));
+        users.setClusterSecrets(config.subscribe(ClusterConfig::clusterSecrets, users::setClusterSecrets));
         aclFile = aclConfig.aclFile().isEmpty() ? null : new AclFile(directory.resolve(aclConfig.aclFile()));
     }
 
@@ -77,7 +77,7 @@ public final class UserAccounts implements AutoCloseable {
         config.subscribe(SecurityConfig::of, new PasswordChange(changes));
         // A `user` line with the former password would override `requirepass`.
         config.addBeforeRewriteTask(() -> {
-            if (!AclConfig.of(config).users().isEmpty()) {
+            if (!AclConfig.of(config).userRuleLines().isEmpty()) {
                 storeUsersInConfig();
             }
         });
@@ -95,7 +95,7 @@ public final class UserAccounts implements AutoCloseable {
     ///
     /// @throws IOException if the configured users are invalid
     public void load(CommandTable table) throws IOException {
-        var lines = AclConfig.of(config).users();
+        var lines = AclConfig.of(config).userRuleLines();
         if (aclFile != null && !lines.isEmpty()) {
             throw new IOException("Both aclfile and user directives are set. Keep the users in one of the two places.");
         }
@@ -116,12 +116,12 @@ public final class UserAccounts implements AutoCloseable {
 
     /// A client cannot change the lines of users that are defined elsewhere, but it can change how they are read.
     private void requireUsersValidAtRestart(AclConfig next, CommandTable table) throws ConfigException, IOException {
-        if (!next.allowsAllChannels()) {
+        if (!next.allowsAllChannelsByDefault()) {
             return;
         }
         try {
             users.requireValidWithAllChannels(
-                    aclFile == null ? Users.toLatin1Lines(next.users()) : aclFile.readUserLines(), table);
+                    aclFile == null ? Users.toLatin1Lines(next.userRuleLines()) : aclFile.readUserLines(), table);
         } catch (CommandException e) {
             throw ConfigRewrite.wouldNotStartError(e.reason());
         }
@@ -129,7 +129,7 @@ public final class UserAccounts implements AutoCloseable {
 
     private boolean configDefinesDefaultUser() {
         return aclFile != null
-                || AclConfig.of(config).users().stream()
+                || AclConfig.of(config).userRuleLines().stream()
                         .anyMatch(line -> line.getFirst().equals(Users.DEFAULT_USER_NAME));
     }
 
@@ -148,7 +148,7 @@ public final class UserAccounts implements AutoCloseable {
                     + " password, run ACL SETUSER default >PASSWORD on another node");
         }
         config.addAfterRewriteTask(next -> {
-            var lines = AclConfig.of(next).users();
+            var lines = AclConfig.of(next).userRuleLines();
             if (!lines.isEmpty()) {
                 changes.recordConfiguredUsers(users.validateAndNormalize(Users.toLatin1Lines(lines), table));
             }

@@ -106,8 +106,8 @@ public final class ClientBudget {
         ///
         /// @param dataBytes `maxmemory`; 0 if it is not limited
         static long bufferLimitForDataSize(long dataBytes) {
-            if (PROCESS_MEMORY_LIMIT.bytes() > 0) {
-                return PROCESS_MEMORY_LIMIT.bufferBytes();
+            if (PROCESS_MEMORY_LIMIT.limitBytes() > 0) {
+                return PROCESS_MEMORY_LIMIT.bufferBudgetBytes();
             }
             long machineShare = Math.max(BUFFER_BYTES_MIN, (MACHINE_MEMORY_BYTES - dataBytes) / 2);
             long ceiling = MemoryCeiling.PROCESS.bytes();

@@ -26,7 +26,7 @@ public final class EpochTables {
 
     /// Whether the history has an epoch that a master began at this position after restarting from an old file.
     public static boolean isSnapshotRestartAt(EpochTable history, long position) {
-        return history.starts().stream()
+        return history.epochStarts().stream()
                 .anyMatch(start ->
                         start.offset() == position && start.coordinator().endsWith(FROM_SNAPSHOT_SUFFIX));
     }
@@ -49,15 +49,15 @@ public final class EpochTables {
     /// Whether the data that a node found on its disk is a complete, possibly old state of its shard.
     public static boolean hasLoadedCompleteShard(AofLoadResult loaded, String shard) {
         return loaded.hasFiles()
-                && !loaded.isEdited()
-                && !loaded.epochs().starts().isEmpty()
-                && foreignShardOfLastEpoch(loaded.epochs(), shard).isEmpty();
+                && !loaded.wasExternallyEdited()
+                && !loaded.epochHistory().epochStarts().isEmpty()
+                && foreignShardOfLastEpoch(loaded.epochHistory(), shard).isEmpty();
     }
 
     /// The end of a journal as (epoch, offset).
     public static Position endPosition(Journal journal) {
         return Position.newBuilder()
-                .setEpoch(journal.epochs().epoch())
+                .setEpoch(journal.epochHistory().epoch())
                 .setOffset(journal.end())
                 .build();
     }
@@ -66,9 +66,9 @@ public final class EpochTables {
     /// has a write, because its number says nothing about the age of the data.
     public static Position endOfWrites(EpochTable history, long end) {
         var position = Position.newBuilder().setOffset(end);
-        for (var start : history.starts().reversed()) {
+        for (var start : history.epochStarts().reversed()) {
             int recordBytes =
-                    Frame.sizeForPayload(Long.BYTES + start.coordinator().getBytes(UTF_8).length);
+                    Frame.frameBytesForPayload(Long.BYTES + start.coordinator().getBytes(UTF_8).length);
             if (!start.coordinator().endsWith(FROM_SNAPSHOT_SUFFIX)
                     || start.offset() + recordBytes != position.getOffset()) {
                 return position.setEpoch(start.epoch()).build();
@@ -91,7 +91,7 @@ public final class EpochTables {
     }
 
     public static List<EpochStart> toWire(EpochTable table) {
-        return table.starts().stream()
+        return table.epochStarts().stream()
                 .map(start -> EpochStart.newBuilder()
                         .setEpoch(start.epoch())
                         .setOffset(start.offset())

@@ -151,7 +151,7 @@ public final class Feed implements Quorum.Member {
     ///
     /// @return the position from which it continues; negative if it needs a snapshot
     public long tryPartialSync() {
-        long common = EpochTables.commonOffset(journal.epochs(), journal.end(), replicaHello);
+        long common = EpochTables.commonOffset(journal.epochHistory(), journal.end(), replicaHello);
         journalReader = journal.isRecording() && common >= Math.max(0, node.oldestResumablePosition())
                 ? journal.openReader(common)
                 : null;
@@ -163,7 +163,7 @@ public final class Feed implements Quorum.Member {
             disconnect("the replica must save and remove what it has after " + common);
         }
         isSynchronized = true;
-        send(welcomeMessage(journal.epochs()).setCommonOffset(common).setStartOffset(common));
+        send(welcomeMessage(journal.epochHistory()).setCommonOffset(common).setStartOffset(common));
         return common;
     }
 
@@ -183,8 +183,8 @@ public final class Feed implements Quorum.Member {
             return 0;
         }
         long start = marked.endPosition();
-        long common = EpochTables.commonOffset(journal.epochs(), start, replicaHello);
-        send(welcomeMessage(journal.epochs().truncatedAt(start))
+        long common = EpochTables.commonOffset(journal.epochHistory(), start, replicaHello);
+        send(welcomeMessage(journal.epochHistory().truncatedAt(start))
                 .setCommonOffset(Math.max(0, common))
                 .setFull(true)
                 .setStartOffset(start));
@@ -237,7 +237,7 @@ public final class Feed implements Quorum.Member {
     private boolean sendNextRecords(Reader from) {
         if (sentBatchBytes == from.polledBytes()) {
             sentBatchBytes = 0;
-            if (!from.poll(BATCH_BYTES)) {
+            if (!from.pollFrames(BATCH_BYTES)) {
                 return false;
             }
         }

@@ -290,7 +290,7 @@ public final class FeedReceiver {
             hello.setShardId(identity.shardId()).setPromisedEpoch(identity.promisedEpoch());
         }
         if (!needsFullSync) {
-            hello.addAllHistory(EpochTables.toWire(journal.epochs())).setOffset(journal.end());
+            hello.addAllHistory(EpochTables.toWire(journal.epochHistory())).setOffset(journal.end());
         }
         return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keyCount() > 0)
                 .build();
@@ -532,7 +532,7 @@ public final class FeedReceiver {
                     Level.INFO,
                     "MASTER <-> REPLICA sync: full resynchronization complete, {0} keys as of position {1}",
                     new Object[] {Long.toString(node.keyCount()), Long.toString(journal.end())});
-            markLinkUp(journal.epochs());
+            markLinkUp(journal.epochHistory());
         }
     }
 
@@ -573,7 +573,7 @@ public final class FeedReceiver {
         } else {
             acknowledge();
         }
-        if (journal.file().isCongested()) {
+        if (journal.file().isLaggingTooFar()) {
             node.awaitAofCatchUp();
             disconnectIfDiskFull();
         }
@@ -581,7 +581,7 @@ public final class FeedReceiver {
 
     /// With a full disk, this node follows until the records that wait for room reach their memory limit.
     private boolean disconnectIfDiskFull() {
-        boolean isOutOfRoom = node.isDiskFull() && journal.file().isCongested();
+        boolean isOutOfRoom = node.isDiskFull() && journal.file().isLaggingTooFar();
         if (isOutOfRoom) {
             warnAndReconnectLater("the disk of this node is full");
         }

@@ -125,7 +125,7 @@ public final class MasterCheck {
     /// The position up to which the journal here is the same as the master's; 0 or less if there is none.
     /// The master itself reports no common history to a replica that asks for a full copy.
     long commonOffset(EpochTable history) {
-        return journal.epochs().commonPrefixEnd(journal.end(), history, Long.MAX_VALUE);
+        return journal.epochHistory().commonPrefixEnd(journal.end(), history, Long.MAX_VALUE);
     }
 
     /// Returns why following the master could lose data of this node; null if it cannot.
@@ -137,7 +137,7 @@ public final class MasterCheck {
         if (keysHere == 0) {
             return null;
         }
-        long epoch = journal.epochs().epoch();
+        long epoch = journal.epochHistory().epoch();
         // A master that restarted from an old file began its epoch without an election, so a newer epoch alone
         // does not prove that it was elected.
         boolean isElectedSince =

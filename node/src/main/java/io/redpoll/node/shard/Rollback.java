@@ -19,7 +19,9 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
     boolean rollBackTo(long commonOffset, boolean isFullSync, boolean isDataUnusable)
             throws IOException, InterruptedException {
         long end = journal.end();
-        if (commonOffset >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keyCount() == 0)) {
+        if (commonOffset >= end
+                || journal.epochHistory().epochStarts().isEmpty()
+                || (isFullSync && node.keyCount() == 0)) {
             return true;
         }
         if (isFullSync && commonOffset == 0) {

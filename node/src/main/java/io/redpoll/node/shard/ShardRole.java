@@ -175,12 +175,12 @@ public final class ShardRole {
     /// The former shard in a cluster whose journal this node still has; empty if there is none. That is also so after
     /// a crash, if the append-only file did not have the data of the new shard yet.
     String formerShardOfJournal() {
-        return EpochTables.foreignShardOfLastEpoch(journal.epochs(), identity.shardId());
+        return EpochTables.foreignShardOfLastEpoch(journal.epochHistory(), identity.shardId());
     }
 
     /// An epoch that is newer than every epoch that this node knows.
     public long nextEpoch() {
-        return 1 + Math.max(identity.promisedEpoch(), journal.epochs().epoch());
+        return 1 + Math.max(identity.promisedEpoch(), journal.epochHistory().epoch());
     }
 
     /// The name of this node as the coordinator of an epoch. The name is different after each start: after a crash,
@@ -239,7 +239,7 @@ public final class ShardRole {
         if (belongsToOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }
-        long known = Math.max(identity.promisedEpoch(), journal.epochs().epoch());
+        long known = Math.max(identity.promisedEpoch(), journal.epochHistory().epoch());
         if (request.getEpoch() <= known && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
             return "epoch " + known + " is known";
         }
@@ -294,8 +294,8 @@ public final class ShardRole {
         if (isMasterInEpoch(request.getEpoch())) {
             return null;
         }
-        if (journal.epochs().epoch() >= request.getEpoch()) {
-            return "epoch " + journal.epochs().epoch() + " has begun";
+        if (journal.epochHistory().epoch() >= request.getEpoch()) {
+            return "epoch " + journal.epochHistory().epoch() + " has begun";
         }
         // The coordinator chose this node because of the journal position in its promise. After a restart, part of that
         // journal may be missing.

@@ -35,7 +35,7 @@ public final class Access extends RecordAccess {
     private final Prefetcher prefetcher;
 
     Access(Keyspace keyspace, Databases databases, KeyspaceConfig config, Slab slab, Clock clock) {
-        super(databases, config, clock, keyspace.reclaimer(), slab.openCache());
+        super(databases, config, clock, keyspace.reclaimer(), slab.openThreadCache());
         this.keyspace = keyspace;
         this.databases = databases;
         this.prefetcher = new Prefetcher(slab);

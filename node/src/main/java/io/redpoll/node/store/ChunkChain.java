@@ -120,7 +120,7 @@ final class ChunkChain {
 
     /// The size of the block for this many bytes. Large ones get no extra room, because they do not grow.
     private int blockBytes(long bytes) {
-        return Math.toIntExact(bytes <= chunkBytesMax ? SizeClass.roundUp(bytes) : bytes);
+        return Math.toIntExact(bytes <= chunkBytesMax ? SizeClass.roundUpToBlockBytes(bytes) : bytes);
     }
 
     /// Links a chunk between two neighbours, or at an end if one of them is 0.
@@ -402,7 +402,7 @@ final class ChunkChain {
             chunk = ListChunk.next(chunk);
         }
         for (int i = 0; i < count && chunk != 0; i++) {
-            long moved = mover.moveIfNeeded(chunk, ListChunk.blockBytes(chunk));
+            long moved = mover.moveIfEvacuating(chunk, ListChunk.blockBytes(chunk));
             relinkNeighbours(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
             chunk = ListChunk.next(moved);
         }
@@ -414,7 +414,7 @@ final class ChunkChain {
         long bytes = 0;
         long sampled = 0;
         for (long chunk = headChunk(header); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
-            bytes += SizeClass.roundUp(ListChunk.blockBytes(chunk));
+            bytes += SizeClass.roundUpToBlockBytes(ListChunk.blockBytes(chunk));
             sampled++;
         }
         return SizeEstimate.extrapolateBytes(bytes, sampled, chunkCount(header));

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Safe for use by any thread; what needs a slot's lock says so.
 final class Databases {
     private static final long PROCESS_MEMORY_LIMIT_BYTES =
-            ProcessMemoryLimit.ofProcess().bytes();
+            ProcessMemoryLimit.ofProcess().limitBytes();
 
     /// How many databases clients may use under a memory limit. Even an emptied one keeps about 2 KB of heap and page
     /// tables, which no limit counts.

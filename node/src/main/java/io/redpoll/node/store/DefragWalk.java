@@ -77,11 +77,11 @@ final class DefragWalk {
     }
 
     long blocksMoved() {
-        return blockMover.movedCount();
+        return blockMover.movedBlockCount();
     }
 
     long blocksNotMoved() {
-        return blockMover.skippedCount();
+        return blockMover.skippedBlockCount();
     }
 
     private void defragSlot(int slot, BooleanSupplier shouldStop) {
@@ -111,7 +111,7 @@ final class DefragWalk {
 
     private void defragKey(long cell) {
         long record = Segment.record(Memory.getLong(cell));
-        long moved = blockMover.moveIfNeeded(record, KeyRecord.allocatedBytes(record));
+        long moved = blockMover.moveIfEvacuating(record, KeyRecord.allocatedBytes(record));
         if (moved == record) {
             keysNotMoved++;
         } else {

@@ -127,10 +127,10 @@ public final class Defragmenter implements AutoCloseable {
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
-        wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.wastedBytes());
+        wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.unusedBytesInSpans());
         keyspace.evictionLimit().accountForWaste(wasteAfterRoundBytes);
-        boolean hasMoreWaste =
-                slab.wastedBytes() - wasteAfterRoundBytes >= config.defrag().wastedBytesMin();
+        boolean hasMoreWaste = slab.unusedBytesInSpans() - wasteAfterRoundBytes
+                >= config.defragConfig().wastedBytesMin();
         if (isSleeping
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNearCeiling() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isRoundDue()) {
@@ -141,7 +141,7 @@ public final class Defragmenter implements AutoCloseable {
     /// Returns empty regions to the system. If defragmentation is on, it then runs in the background, however little is
     /// wasted. From any thread.
     public void purge() {
-        slab.discardEmptyRegions();
+        slab.returnEmptyRegionsToOs();
         isPurgeRequested = true;
         LockSupport.unpark(thread);
     }
@@ -157,8 +157,8 @@ public final class Defragmenter implements AutoCloseable {
         if (ceiling.bytes() > 0 && replayKeyspace.lazyFreePendingCount() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
             replayKeyspace.reclaimer().awaitQueuedWork();
         }
-        boolean isShortOfMemory = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wastedBytes());
-        if (isShortOfMemory || Swap.PROCESS.isNeededFor(ceiling.bytes() / 8) || isMostlyWaste()) {
+        boolean isShortOfMemory = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.unusedBytesInSpans());
+        if (isShortOfMemory || Swap.PROCESS.isSwapNeededFor(ceiling.bytes() / 8) || isMostlyWaste()) {
             compactDuringReplay(replayKeyspace, releaseReplayCaches);
         }
     }
@@ -166,13 +166,13 @@ public final class Defragmenter implements AutoCloseable {
     /// For a process without a ceiling. Looks only at some calls, because that takes locks.
     private boolean isMostlyWaste() {
         return ThreadLocalRandom.current().nextInt(CALLS_PER_WASTE_CHECK) == 0
-                && slab.wastedBytes() - wasteAfterReplayRoundBytes
+                && slab.unusedBytesInSpans() - wasteAfterReplayRoundBytes
                         > Math.max(WASTE_WITHOUT_CEILING_BYTES_MAX, slab.usedBytes());
     }
 
     /// Rounds that free little take at most half of a replay's time.
     private synchronized void compactDuringReplay(Keyspace replayKeyspace, Runnable releaseReplayCaches) {
-        wasteAfterReplayRoundBytes = Math.min(wasteAfterReplayRoundBytes, slab.wastedBytes());
+        wasteAfterReplayRoundBytes = Math.min(wasteAfterReplayRoundBytes, slab.unusedBytesInSpans());
         long beganNs = System.nanoTime();
         boolean mayRun = beganNs - nextReplayRoundAtNs >= 0
                 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNearCeiling());
@@ -182,7 +182,7 @@ public final class Defragmenter implements AutoCloseable {
             long nowNs = System.nanoTime();
             nextReplayRoundAtNs =
                     nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_TIME_SHARE_MIN : 1));
-            wasteAfterReplayRoundBytes = slab.wastedBytes();
+            wasteAfterReplayRoundBytes = slab.unusedBytesInSpans();
         }
     }
 
@@ -192,30 +192,30 @@ public final class Defragmenter implements AutoCloseable {
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
                 && hasNewWaste(wasteAfterRoundBytes)
                 && (ceiling.isNearCeiling()
-                        || slab.wastedBytes() > Math.max(ceiling.roomBytes(), slab.usedBytes() / 4))) {
+                        || slab.unusedBytesInSpans() > Math.max(ceiling.roomBytes(), slab.usedBytes() / 4))) {
             compactIfWasteHasGrown();
         }
     }
 
     private synchronized void compactIfWasteHasGrown() {
-        wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.wastedBytes());
+        wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.unusedBytesInSpans());
         if (needsRound(wasteAfterRoundBytes)) {
             runRound();
-            wasteAfterRoundBytes = slab.wastedBytes();
+            wasteAfterRoundBytes = slab.unusedBytesInSpans();
         }
     }
 
     /// Empty regions count as waste, but can be returned without a walk over all keys.
     private boolean needsRound(long leftBytes) {
         if (hasNewWaste(leftBytes) && System.nanoTime() - regionsDiscardedAtNs >= EMPTY_REGION_RETENTION_NS) {
-            slab.discardEmptyRegions();
+            slab.returnEmptyRegionsToOs();
             regionsDiscardedAtNs = System.nanoTime();
         }
         return hasNewWaste(leftBytes + slab.emptyRegionBytes());
     }
 
     private boolean hasNewWaste(long leftBytes) {
-        return slab.wastedBytes() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.usedBytes() / 32);
+        return slab.unusedBytesInSpans() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.usedBytes() / 32);
     }
 
     private void runBackgroundLoop() {
@@ -224,7 +224,7 @@ public final class Defragmenter implements AutoCloseable {
                 isSleeping = true;
                 LockSupport.park(this);
                 isSleeping = false;
-                boolean isForced = isPurgeRequested && config.defrag().isEnabled();
+                boolean isForced = isPurgeRequested && config.defragConfig().isEnabled();
                 if (isPurgeRequested || MemoryCeiling.PROCESS.isNearCeiling()) {
                     keyspace.trimEmptyDatabases();
                 }
@@ -232,7 +232,7 @@ public final class Defragmenter implements AutoCloseable {
                 while ((isRoundDue() || (isForced && !isClosed)) && runRound()) {
                     backoffFactor = 1;
                 }
-                wasteAfterRoundBytes = slab.wastedBytes();
+                wasteAfterRoundBytes = slab.unusedBytesInSpans();
                 sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS * backoffFactor;
             }
         } catch (RuntimeException e) {
@@ -242,13 +242,14 @@ public final class Defragmenter implements AutoCloseable {
 
     private boolean isRoundDue() {
         return !isClosed
-                && (isShortOfMemory() || config.defrag().shouldDefragment(slab.usedBytes(), slab.reservedBytes()));
+                && (isShortOfMemory()
+                        || config.defragConfig().shouldDefragment(slab.usedBytes(), slab.reservedBytes()));
     }
 
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
     /// whatever is configured, because writes would soon be refused.
     private boolean isShortOfMemory() {
-        return MemoryCeiling.PROCESS.isNearCeiling() || !MemoryCeiling.PROCESS.hasRoom(slab.wastedBytes());
+        return MemoryCeiling.PROCESS.isNearCeiling() || !MemoryCeiling.PROCESS.hasRoom(slab.unusedBytesInSpans());
     }
 
     /// Empties some regions; returns whether that freed enough memory.
@@ -260,15 +261,15 @@ public final class Defragmenter implements AutoCloseable {
     private synchronized boolean runRound(Keyspace walked, boolean isForReplay) {
         boolean isUrgent = isForReplay || isShortOfMemory();
         if (isUrgent) {
-            slab.discardEmptyRegions();
+            slab.returnEmptyRegionsToOs();
             NativeHeap.trim();
         }
         releaseCaches.run();
         var sparse = slab.beginEvacuation(SPARSE_REGION_USAGE_MAX, Math.max(ROUND_BYTES_MIN, slab.usedBytes() / 8));
         boolean worthwhile = sparse != null && runEvacuation(walked, sparse, isForReplay, isUrgent);
-        slab.discardEmptyRegions();
+        slab.returnEmptyRegionsToOs();
         if (!worthwhile && isUrgent) {
-            slab.discardFreePages();
+            slab.returnFreePagesToOs();
         }
         worthwhile |= !isForReplay && swapDataToFiles();
         if (!worthwhile) {
@@ -285,7 +286,7 @@ public final class Defragmenter implements AutoCloseable {
         }
         releaseCaches.run();
         boolean worthwhile = runEvacuation(keyspace, resident, false, true);
-        slab.discardEmptyRegions();
+        slab.returnEmptyRegionsToOs();
         return worthwhile;
     }
 
@@ -294,17 +295,17 @@ public final class Defragmenter implements AutoCloseable {
         long began = System.nanoTime();
         workResumedAtNs = began;
         var access = walked.openAccess();
-        var freed = slab.openCache();
+        var freed = slab.openThreadCache();
         int emptied;
         try {
             var walk = access.newDefragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
             moveOtherBlocks.accept(evacuation);
-            walk.run(() -> isClosed || !(config.defrag().isEnabled() || isUrgent));
+            walk.run(() -> isClosed || !(config.defragConfig().isEnabled() || isUrgent));
             addToStatistics(walk, System.nanoTime() - began);
         } finally {
             freed.close();
             access.close();
-            emptied = evacuation.end();
+            emptied = evacuation.endAndCountEmptiedRegions();
         }
         LOG.log(Level.FINE, "Active defragmentation has freed {0} of {1} memory regions", new Object[] {
             emptied, evacuation.regionCount()
@@ -321,7 +322,8 @@ public final class Defragmenter implements AutoCloseable {
         }
         int percent = isShortOfMemory()
                 ? 100
-                : config.defrag().cpuEffortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
+                : config.defragConfig()
+                        .cpuEffortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,

@@ -63,7 +63,8 @@ final class Directory {
 
     /// Like [Segment#defrag(BlockMover, long)].
     static long defrag(BlockMover mover, long directory) {
-        return encodeWord(mover.moveIfNeeded(address(directory), bytesForDepth(depth(directory))), depth(directory));
+        return encodeWord(
+                mover.moveIfEvacuating(address(directory), bytesForDepth(depth(directory))), depth(directory));
     }
 
     static void free(SlabCache cache, long directory) {
@@ -80,7 +81,7 @@ final class Directory {
 
     /// The size of a directory in bytes, computed from its word.
     static long blockBytes(long directory) {
-        return SizeClass.roundUp(bytesForDepth(depth(directory)));
+        return SizeClass.roundUpToBlockBytes(bytesForDepth(depth(directory)));
     }
 
     private static long bytesForDepth(int depth) {

@@ -81,7 +81,7 @@ public final class EvictionLimit {
             lastSpareBytes = room;
             long available = slab.reservedBytes() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
-            boolean isLasting = shortageTimer.updateAndMeasureMs(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs)
+            boolean isLasting = shortageTimer.updateAndGetShortageMs(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs)
                     > BRIEF_SHORTAGE_MS_MAX;
             dataBytesBelowCeiling =
                     Math.clamp(forData, PROCESS_DATA_BYTES_MAX / (isLasting ? 16 : 2), PROCESS_DATA_BYTES_MAX);
@@ -106,9 +106,10 @@ public final class EvictionLimit {
     void accountForWaste(long wasteLeftBytes) {
         lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
-        wasteCountedAsDataBytes =
-                mayEvictAnyKey() && config.defrag().isEnabled() && configured >= COUNT_WASTE_FROM_MAXMEMORY
-                        ? Math.max(0, Math.min(slab.wastedBytes(), slab.reservedBytes() - configured) - configured / 10)
-                        : 0;
+        wasteCountedAsDataBytes = mayEvictAnyKey()
+                        && config.defragConfig().isEnabled()
+                        && configured >= COUNT_WASTE_FROM_MAXMEMORY
+                ? Math.max(0, Math.min(slab.unusedBytesInSpans(), slab.reservedBytes() - configured) - configured / 10)
+                : 0;
     }
 }

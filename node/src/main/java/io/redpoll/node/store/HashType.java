@@ -23,7 +23,7 @@ final class HashType implements ValueType {
 
     /// Whether Redis would store this hash with expiring fields in a listpack.
     private static boolean fitsListpack(long header, EncodingConfig limits) {
-        if (MemberTable.count(header) > limits.hashEntriesMax()) {
+        if (MemberTable.count(header) > limits.hashListpackEntriesMax()) {
             return false;
         }
         var view = new Slice();
@@ -34,7 +34,7 @@ final class HashType implements ValueType {
                     MemberRecord.value(field, view).length());
             longest[0] = Math.max(longest[0], length);
         });
-        return longest[0] <= limits.hashValueBytesMax();
+        return longest[0] <= limits.hashListpackValueBytesMax();
     }
 
     @Override

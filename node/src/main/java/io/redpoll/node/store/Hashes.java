@@ -323,10 +323,11 @@ public final class Hashes {
     /// Whether the hash can stay packed with this field.
     private boolean staysPackedWith(Slice name, Slice newValue) {
         var limits = access.encodingLimits();
-        return name.length() <= limits.hashValueBytesMax()
-                && newValue.length() <= limits.hashValueBytesMax()
+        return name.length() <= limits.hashListpackValueBytesMax()
+                && newValue.length() <= limits.hashListpackValueBytesMax()
                 && Listpack.canGrow(Listpack.bytes(listpackAddress()), name.length() + (long) newValue.length(), 2)
-                && (count() < limits.hashEntriesMax() || (count() == limits.hashEntriesMax() && has(name)));
+                && (count() < limits.hashListpackEntriesMax()
+                        || (count() == limits.hashListpackEntriesMax() && has(name)));
     }
 
     private void appendPacked(Slice name, Slice newValue) {

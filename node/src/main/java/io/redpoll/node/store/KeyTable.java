@@ -255,7 +255,7 @@ final class KeyTable {
             long step = Long.highestOneBit(bytes) >>> 1;
             bytes = Math.ceilDiv(bytes, step) * step;
         } else if (spare) {
-            bytes = SizeClass.roundUp(bytes);
+            bytes = SizeClass.roundUpToBlockBytes(bytes);
         }
         long written = cache.allocate(bytes);
         KeyRecord.writeMetadata(

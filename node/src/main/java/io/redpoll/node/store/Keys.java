@@ -71,7 +71,7 @@ public final class Keys {
         long record = peekRecord(key);
         return record == 0
                 ? -1
-                : SizeClass.roundUp(KeyRecord.allocatedBytes(record))
+                : SizeClass.roundUpToBlockBytes(KeyRecord.allocatedBytes(record))
                         + Long.BYTES
                         + ExternalValues.externalBytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
     }

@@ -151,7 +151,9 @@ public final class Keyspace {
     /// not set, the memory that the process may use.
     public boolean hasRoomFor(long bytes) {
         long maxmemory = config.maxmemoryBytes();
-        long limit = maxmemory > 0 ? maxmemory : ProcessMemoryLimit.ofMachine().defaultMaxmemoryBytes();
+        long limit = maxmemory > 0
+                ? maxmemory
+                : ProcessMemoryLimit.ofProcessOrMachine().defaultMaxmemoryBytes();
         return limit == 0 || usedMemory() + bytes <= limit;
     }
 

@@ -170,10 +170,12 @@ public final class LoadLimit {
             return;
         }
         var ceiling = MemoryCeiling.PROCESS;
-        long roomBytes =
-                ceiling.roomBytes() + MemoryCeiling.MEMORY_LIMIT_BYTES - ceiling.bytes() - Swap.PROCESS.overheadBytes();
-        boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + slab.wastedBytes());
-        if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
+        long roomBytes = ceiling.roomBytes()
+                + MemoryCeiling.MEMORY_LIMIT_BYTES
+                - ceiling.bytes()
+                - Swap.PROCESS.swapOverheadBytes();
+        boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + slab.unusedBytesInSpans());
+        if (!fits && !Swap.PROCESS.canSwapWhileLoading(bytes)) {
             throw loadFailure();
         }
     }

@@ -307,7 +307,7 @@ final class MemberTable {
             for (; cell < end && sampled < samples; cell += 8) {
                 long record = Segment.record(Memory.getLong(cell));
                 if (record != 0) {
-                    members += SizeClass.roundUp(MemberRecord.bytes(record));
+                    members += SizeClass.roundUpToBlockBytes(MemberRecord.bytes(record));
                     sampled++;
                 }
             }

@@ -24,7 +24,7 @@ record ModuleValueType(ModuleType module) implements ValueType {
 
     @Override
     public long estimateBlocks(int encoding, long value) {
-        return module.blockCount(Memory.getLong(value));
+        return module.allocatedBlockCount(Memory.getLong(value));
     }
 
     @Override
@@ -44,7 +44,7 @@ record ModuleValueType(ModuleType module) implements ValueType {
 
     @Override
     public long defrag(ValueMover mover, int encoding, long value, long position) {
-        Memory.putLong(value, module.moveBlocks(mover.blockMover()::moveIfNeeded, Memory.getLong(value)));
+        Memory.putLong(value, module.moveBlocks(mover.blockMover()::moveIfEvacuating, Memory.getLong(value)));
         return 0;
     }
 }

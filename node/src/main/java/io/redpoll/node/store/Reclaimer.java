@@ -140,7 +140,7 @@ final class Reclaimer {
             runInBackground(values, work.andThen(_ -> queueHeapAccount.release(heapBytes)));
             return;
         }
-        var temporary = slab.openCache();
+        var temporary = slab.openThreadCache();
         work.accept(temporary);
         temporary.close();
         freedValueCount.addAndGet(values);
@@ -166,7 +166,7 @@ final class Reclaimer {
     private SlabCache cache() {
         var known = cache;
         if (known == null) {
-            known = slab.openCache();
+            known = slab.openThreadCache();
             cache = known;
         }
         return known;

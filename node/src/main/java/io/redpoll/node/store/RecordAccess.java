@@ -49,7 +49,7 @@ public abstract class RecordAccess {
         this.config = config;
         this.clock = clock;
         this.cache = cache;
-        this.encodingLimits = config.encodings();
+        this.encodingLimits = config.encodingLimits();
         this.table = new KeyTable(this, databases, reclaimer, cache);
     }
 
@@ -67,7 +67,7 @@ public abstract class RecordAccess {
         if (database != table.database().number) {
             table.selectDatabase(databases.getOrCreate(database));
         }
-        encodingLimits = config.encodings();
+        encodingLimits = config.encodingLimits();
         boolean policyCounts = config.policy().tracksFrequency();
         if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ANY_EXPIRY || policyCounts != isLfuPolicy) {
             this.nowMs = nowMs;
@@ -174,7 +174,7 @@ public abstract class RecordAccess {
     /// Sets whether the command marks its keys as used; initially true, and false for CLIENT NO-TOUCH. Call it after
     /// [#setReadCommand(boolean)], because some eviction policies count only writes.
     public void setMarksKeysUsed(boolean on) {
-        this.marksKeysUsed = on && !(isReadCommand && config.policy().ignoresReads());
+        this.marksKeysUsed = on && !(isReadCommand && config.policy().tracksOnlyModifications());
     }
 
     /// The thread's memory cache, from which values get their blocks.

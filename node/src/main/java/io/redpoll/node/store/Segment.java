@@ -72,7 +72,7 @@ final class Segment {
     /// Moves the segment if it is in a region that is being emptied, and returns its word.
     static long defrag(BlockMover mover, long segment) {
         long address = address(segment);
-        return (segment & ~ADDRESS_MASK) | mover.moveIfNeeded(address, bytesForBuckets(bucketCount(segment)));
+        return (segment & ~ADDRESS_MASK) | mover.moveIfEvacuating(address, bytesForBuckets(bucketCount(segment)));
     }
 
     static long address(long segment) {
@@ -170,7 +170,7 @@ final class Segment {
     static int bucketsFor(int count) {
         int buckets = Math.max(1, (count + RECORDS_PER_BUCKET_MAX - 1) / RECORDS_PER_BUCKET_MAX);
         long bytes = bytesForBuckets(buckets);
-        long rounded = SizeClass.roundUp(bytes);
+        long rounded = SizeClass.roundUpToBlockBytes(bytes);
         return (int) ((rounded - HEADER_BYTES) / BUCKET_BYTES);
     }
 
@@ -315,7 +315,7 @@ final class Segment {
 
     /// The size of a segment in bytes, computed from its word.
     static long blockBytes(long segment) {
-        return SizeClass.roundUp(bytesForBuckets(bucketCount(segment)));
+        return SizeClass.roundUpToBlockBytes(bytesForBuckets(bucketCount(segment)));
     }
 
     private static long bytesForBuckets(int buckets) {

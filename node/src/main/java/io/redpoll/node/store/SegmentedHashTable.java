@@ -153,10 +153,10 @@ final class SegmentedHashTable {
             word = Segment.defrag(mover, word);
             installSegment(word);
         }
-        long end = mover.checkedCount() + count;
+        long end = mover.checkedBlockCount() + count;
         int buckets = Segment.bucketCount(word);
         for (int bucket = Segment.homeBucket(Segment.tagOfHash(word, position), buckets); bucket < buckets; bucket++) {
-            if (mover.checkedCount() >= end) {
+            if (mover.checkedBlockCount() >= end) {
                 return Segment.positionOfTag(word, Segment.firstTag(bucket, buckets));
             }
             long first = Segment.bucketAddress(word, bucket);

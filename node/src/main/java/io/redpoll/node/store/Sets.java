@@ -179,7 +179,7 @@ public final class Sets {
     /// Whether a set with this many members always needs a table.
     boolean needsTable(int memberCount) {
         var limits = access.encodingLimits();
-        return memberCount > limits.intsetEntriesMax() && memberCount > limits.setEntriesMax();
+        return memberCount > limits.intsetEntriesMax() && memberCount > limits.setListpackEntriesMax();
     }
 
     private boolean fitsIntset(Slice name) {
@@ -192,9 +192,9 @@ public final class Sets {
     /// members allows the text of any `long`.
     private boolean fitsListpack(Slice name) {
         var limits = access.encodingLimits();
-        return count() < limits.setEntriesMax()
-                && name.length() <= limits.setValueBytesMax()
-                && (kind != INTSET_KIND || limits.setValueBytesMax() >= Numbers.LONG_TEXT_BYTES_MAX)
+        return count() < limits.setListpackEntriesMax()
+                && name.length() <= limits.setListpackValueBytesMax()
+                && (kind != INTSET_KIND || limits.setListpackValueBytesMax() >= Numbers.LONG_TEXT_BYTES_MAX)
                 && Listpack.canGrow(listpackBytesMax(), name.length(), 1);
     }
 

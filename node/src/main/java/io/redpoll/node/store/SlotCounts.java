@@ -41,7 +41,7 @@ final class SlotCounts {
             for (int count : values) {
                 sum += count;
             }
-        } else if (!offHeapCounts.isUnused()) {
+        } else if (!offHeapCounts.isAllZero()) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                 sum += get(slot);
             }

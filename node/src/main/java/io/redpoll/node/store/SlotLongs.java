@@ -35,11 +35,11 @@ final class SlotLongs {
 
     /// If true, all slots have the initial value.
     boolean hasOnlyInitialValues() {
-        return heapValues == null && offHeapPages.isUnused();
+        return heapValues == null && offHeapPages.isAllZero();
     }
 
     boolean hasOffHeapPages() {
-        return !offHeapPages.isUnused();
+        return !offHeapPages.isAllZero();
     }
 
     long min() {

@@ -265,7 +265,7 @@ public final class SortedSets {
 
     /// Whether a sorted set with this many members, of at most this many bytes each, is packed.
     static boolean fitsListpack(EncodingConfig limits, long count, long nameBytes) {
-        return count <= limits.sortedSetEntriesMax() && nameBytes <= limits.sortedSetValueBytesMax();
+        return count <= limits.sortedSetListpackEntriesMax() && nameBytes <= limits.sortedSetListpackValueBytesMax();
     }
 
     private void resizeValue(int bytes) {

@@ -86,13 +86,13 @@ final class ValueMover {
 
     private void moveMember(long cell) {
         long record = Segment.record(Memory.getLong(cell));
-        Segment.setEntryRecord(cell, mover.moveIfNeeded(record, MemberRecord.bytes(record)));
+        Segment.setEntryRecord(cell, mover.moveIfEvacuating(record, MemberRecord.bytes(record)));
     }
 
     private void moveScoredMember(long cell) {
         long record = Segment.record(Memory.getLong(cell));
         long bytes = MemberRecord.bytes(record);
-        long copy = mover.copyIfNeeded(record, bytes);
+        long copy = mover.copyIfEvacuating(record, bytes);
         if (copy != record) {
             tree.replaceItem(
                     ScoredTable.treeRoot(scoredTableAddress),

@@ -20,7 +20,7 @@ class BloomFilterTest {
     private static final int CAPACITY = 10_000;
     private static final int QUERIES = 200_000;
 
-    private final SlabCache cache = SLAB.openCache();
+    private final SlabCache cache = SLAB.openThreadCache();
     private final long text = cache.allocate(Numbers.LONG_TEXT_BYTES_MAX);
     private final long first = Seed.get() >>> 2;
 
@@ -62,7 +62,8 @@ class BloomFilterTest {
                         .replace(" ", ""),
                 HexFormat.of().formatHex(filter.layout().scanDumpHeader()));
         assertEquals(
-                "0108008000042000", HexFormat.of().formatHex(filter.chunkFrom(0).toBytes()));
+                "0108008000042000",
+                HexFormat.of().formatHex(filter.scanDumpChunkFrom(0).toBytes()));
         filter.free(cache);
     }
 

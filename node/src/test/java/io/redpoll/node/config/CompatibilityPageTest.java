@@ -78,7 +78,7 @@ class CompatibilityPageTest {
     }
 
     private static String directive(String name, Config config) {
-        var setting = config.find(name);
+        var setting = config.findSetting(name);
         if (setting == null) {
             throw new AssertionError("The directive " + name + " is not known: declare it");
         }

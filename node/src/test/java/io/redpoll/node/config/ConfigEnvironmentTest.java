@@ -59,7 +59,7 @@ class ConfigEnvironmentTest {
                 bob on >two ~*
                 """));
         assertEquals("900 1 60 5", config.valueAsText("save"));
-        assertEquals(2, AclConfig.of(config).users().size());
+        assertEquals(2, AclConfig.of(config).userRuleLines().size());
     }
 
     @Test
@@ -87,7 +87,7 @@ class ConfigEnvironmentTest {
 
     /// These are variables of Bitnami's image. If we ignored them, a replica would start as a second master.
     @Test
-    void significantBitnamiVariablesAreRefused() throws Exception {
+    void bitnamiVariablesThatAreUnsafeToIgnoreAreRefused() throws Exception {
         assertWrong(Map.of("REDIS_REPLICATION_MODE", "slave"), "REDPOLL_CONF_REPLICAOF");
         assertWrong(Map.of("REDIS_DISABLE_COMMANDS", "FLUSHALL"), "REDPOLL_CONF_USER");
         assertWrong(Map.of("VALKEY_REPLICATION_MODE", "replica"), "REDPOLL_CONF_REPLICAOF");

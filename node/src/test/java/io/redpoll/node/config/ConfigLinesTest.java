@@ -28,8 +28,8 @@ class ConfigLinesTest {
                         List.of("port", "7001"),
                         List.of("save", "60", "2")),
                 lines.lines().stream().map(ConfigLines.Line::words).toList());
-        assertEquals(Path.of(file), lines.file());
-        assertEquals("save", lines.lines().get(1).name());
+        assertEquals(Path.of(file), lines.mainFile());
+        assertEquals("save", lines.lines().get(1).directiveName());
     }
 
     @Test
@@ -42,7 +42,7 @@ class ConfigLinesTest {
                         List.of("port", "7001"),
                         List.of("save", "")),
                 lines.lines().stream().map(ConfigLines.Line::words).toList());
-        assertNull(lines.file());
+        assertNull(lines.mainFile());
     }
 
     @Test

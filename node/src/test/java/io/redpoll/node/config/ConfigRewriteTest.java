@@ -37,7 +37,7 @@ class ConfigRewriteTest {
                 # tail
                 """);
         var config = NodeDirectives.read(List.of(file.toString(), "--tcp-keepalive", "100"));
-        config.set(List.of(
+        config.applyConfigSet(List.of(
                 new Assignment("maxmemory", "1gb"),
                 new Assignment("save", "100 1"),
                 new Assignment("timeout", "5"),
@@ -80,7 +80,7 @@ class ConfigRewriteTest {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         var link = Files.createSymbolicLink(directory.resolve("link.conf"), file);
         var config = NodeDirectives.read(List.of(link.toString()));
-        config.set(List.of(new Assignment("timeout", "5")));
+        config.applyConfigSet(List.of(new Assignment("timeout", "5")));
         config.rewrite();
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         assertEquals(file, Files.readSymbolicLink(link));
@@ -127,7 +127,7 @@ class ConfigRewriteTest {
     void valuesThatContradictTheCommandLineAreNotWritten() throws Exception {
         var file = Files.createFile(directory.resolve("redis.conf"));
         var config = NodeDirectives.read(List.of(file.toString(), "--port", "7001"));
-        config.set(List.of(new Assignment("port", "7002"), new Assignment("tls-port", "7001")));
+        config.applyConfigSet(List.of(new Assignment("port", "7002"), new Assignment("tls-port", "7001")));
 
         var error = assertThrows(ConfigException.class, config::rewrite);
 
@@ -139,7 +139,7 @@ class ConfigRewriteTest {
     void passwordThatTheEnvironmentRequiresIsNotRemoved() throws Exception {
         var file = Files.writeString(directory.resolve("redis.conf"), "requirepass hush\n");
         var config = NodeDirectives.read(List.of(file.toString()), "", Map.of("ALLOW_EMPTY_PASSWORD", "no"));
-        config.set(List.of(new Assignment("requirepass", "")));
+        config.applyConfigSet(List.of(new Assignment("requirepass", "")));
 
         assertThrows(ConfigException.class, config::rewrite);
         assertEquals("requirepass hush\n", Files.readString(file));
@@ -149,7 +149,7 @@ class ConfigRewriteTest {
     void valuesCannotInjectLinesIntoTheFile() throws Exception {
         var file = Files.createFile(directory.resolve("redis.conf"));
         var config = NodeDirectives.read(List.of(file.toString()));
-        config.set(List.of(new Assignment("bind", "127.0.0.1 -\"a")));
+        config.applyConfigSet(List.of(new Assignment("bind", "127.0.0.1 -\"a")));
         config.setWithoutNotifying(
                 ClusterConfig.CLUSTER_SENTINELS, List.of(new HostAndPort("a\nb", 1), new HostAndPort("c'", 2)));
         ReplicationConfig.storeCurrentMaster(
@@ -164,18 +164,20 @@ class ConfigRewriteTest {
     void totalLengthOfValuesIsLimited() throws Exception {
         var config = NodeDirectives.defaults();
         var text = "x".repeat(60_000);
-        config.set(List.of(new Assignment("masterauth", text), new Assignment("masteruser", text)));
+        config.applyConfigSet(List.of(new Assignment("masterauth", text), new Assignment("masteruser", text)));
 
-        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("locale-collate", text))));
+        assertThrows(
+                ConfigException.class, () -> config.applyConfigSet(List.of(new Assignment("locale-collate", text))));
     }
 
     @Test
     void numberOfSavePointsIsLimited() throws Exception {
         var config = NodeDirectives.defaults();
         var points = "1 1" + " 1 1".repeat(99);
-        config.set(List.of(new Assignment("save", points)));
+        config.applyConfigSet(List.of(new Assignment("save", points)));
 
-        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("save", points + " 1 1"))));
+        assertThrows(
+                ConfigException.class, () -> config.applyConfigSet(List.of(new Assignment("save", points + " 1 1"))));
     }
 
     /// A declaration takes memory that is never freed, and each rewrite creates a configuration.

@@ -125,12 +125,13 @@ class ConfigTest {
     @Test
     void configSetIsAtomic() throws Exception {
         var config = NodeDirectives.defaults();
-        config.set(List.of(new Assignment("maxmemory", "1mb"), new Assignment("TIMEOUT", "5")));
+        config.applyConfigSet(List.of(new Assignment("maxmemory", "1mb"), new Assignment("TIMEOUT", "5")));
         assertEquals("1048576", value(config, "maxmemory"));
         assertEquals(5, ServerConfig.of(config).idleTimeoutSeconds());
         assertThrows(
                 ConfigException.class,
-                () -> config.set(List.of(new Assignment("maxmemory", "2mb"), new Assignment("timeout", "-1"))));
+                () -> config.applyConfigSet(
+                        List.of(new Assignment("maxmemory", "2mb"), new Assignment("timeout", "-1"))));
         assertEquals("1048576", value(config, "maxmemory"));
     }
 
@@ -152,7 +153,8 @@ class ConfigTest {
             })
     void setReportsTheReasonOfAnError(String name, String value, String reason) {
         var config = NodeDirectives.defaults();
-        var error = assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment(name, value))));
+        var error =
+                assertThrows(ConfigException.class, () -> config.applyConfigSet(List.of(new Assignment(name, value))));
         assertEquals(
                 reason.startsWith("Unknown")
                         ? reason
@@ -165,7 +167,8 @@ class ConfigTest {
         var error = assertThrows(
                 ConfigException.class,
                 () -> NodeDirectives.defaults()
-                        .set(List.of(new Assignment("slave-priority", "1"), new Assignment("replica-priority", "2"))));
+                        .applyConfigSet(List.of(
+                                new Assignment("slave-priority", "1"), new Assignment("replica-priority", "2"))));
         assertEquals(
                 "CONFIG SET failed (possibly related to argument 'replica-priority') - duplicate parameter",
                 error.reason());
@@ -183,15 +186,15 @@ class ConfigTest {
     @Test
     void immutableRedpollDirectivesAcceptTheirCurrentValue() throws Exception {
         var config = NodeDirectives.defaults();
-        config.set(List.of(new Assignment("metrics-port", "0")));
-        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("metrics-port", "1"))));
-        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("databases", "16"))));
+        config.applyConfigSet(List.of(new Assignment("metrics-port", "0")));
+        assertThrows(ConfigException.class, () -> config.applyConfigSet(List.of(new Assignment("metrics-port", "1"))));
+        assertThrows(ConfigException.class, () -> config.applyConfigSet(List.of(new Assignment("databases", "16"))));
     }
 
     @Test
     void setMergesLimitsAndReplacesSavePoints() throws Exception {
         var config = read("save 900 1", "client-output-buffer-limit normal 1kb 2 3");
-        config.set(List.of(
+        config.applyConfigSet(List.of(
                 new Assignment("save", "60 5"), new Assignment("client-output-buffer-limit", "replica 1gb 512mb 60")));
         assertEquals("60 5", value(config, "save"));
         assertEquals(
@@ -204,9 +207,9 @@ class ConfigTest {
         var config = NodeDirectives.defaults();
         var told = new ArrayList<SecurityConfig>();
         assertEquals(List.of(), config.subscribe(SecurityConfig::of, told::add).passwords());
-        config.set(List.of(new Assignment("timeout", "1")));
+        config.applyConfigSet(List.of(new Assignment("timeout", "1")));
         assertEquals(List.of(), told);
-        config.set(List.of(new Assignment("requirepass", "secret")));
+        config.applyConfigSet(List.of(new Assignment("requirepass", "secret")));
         assertEquals(List.of(new SecurityConfig(List.of("secret"), ProtectedCommandAccess.NO)), told);
     }
 
@@ -222,7 +225,8 @@ class ConfigTest {
         });
         var error = assertThrows(
                 ConfigException.class,
-                () -> config.set(List.of(new Assignment("timeout", "9"), new Assignment("requirepass", "x"))));
+                () -> config.applyConfigSet(
+                        List.of(new Assignment("timeout", "9"), new Assignment("requirepass", "x"))));
         assertEquals("CONFIG SET failed (possibly related to argument 'timeout') - not today", error.reason());
         assertEquals(List.of(9, 0), told);
         assertEquals("0", value(config, "timeout"));
@@ -235,7 +239,9 @@ class ConfigTest {
             throw new UnsupportedOperationException();
         });
 
-        assertThrows(UnsupportedOperationException.class, () -> config.set(List.of(new Assignment("timeout", "9"))));
+        assertThrows(
+                UnsupportedOperationException.class,
+                () -> config.applyConfigSet(List.of(new Assignment("timeout", "9"))));
 
         assertEquals("0", value(config, "timeout"));
     }
@@ -251,7 +257,7 @@ class ConfigTest {
         var keyspace = KeyspaceDirectives.createLiveConfig(config);
         assertEquals(4, keyspace.databaseCount());
         assertEquals(1L << 30, keyspace.maxmemoryBytes());
-        config.set(
+        config.applyConfigSet(
                 List.of(new Assignment("maxmemory-policy", "allkeys-lru"), new Assignment("maxmemory-samples", "10")));
         assertEquals(EvictionPolicy.ALLKEYS_LRU, keyspace.policy());
         assertEquals(10, keyspace.samples());

@@ -19,14 +19,14 @@ public final class JournalConfigs {
 
     private JournalConfigs(JournalConfig usual) {
         this.usual = usual;
-        appendOnly = usual.isAppendOnly();
-        fsync = usual.fsync();
+        appendOnly = usual.isAofEnabled();
+        fsync = usual.fsyncPolicy();
         rewritePercentage = usual.rewriteGrowthPercent();
         rewriteMinBytes = usual.rewriteBytesMin();
-        loadTruncated = usual.loadsTruncatedFile();
+        loadTruncated = usual.loadsTruncatedAof();
         verify = usual.verifyMode();
-        timestamps = usual.writesTimestamps();
-        backlogBytes = usual.backlogBytes();
+        timestamps = usual.writesAofTimestamps();
+        backlogBytes = usual.replicationBacklogBytes();
         replicaLagBytesMax = usual.replicaLagBytesMax();
     }
 
@@ -86,9 +86,9 @@ public final class JournalConfigs {
     public JournalConfig build() {
         return new JournalConfig(
                 appendOnly,
-                usual.directory(),
-                usual.appendDirectoryName(),
-                usual.appendFileName(),
+                usual.dataDirectory(),
+                usual.aofDirectoryName(),
+                usual.aofFileName(),
                 fsync,
                 usual.pausesFsyncOnRewrite(),
                 rewritePercentage,

@@ -68,7 +68,7 @@ class NodeDirectivesTest {
                 continue; // no server accepts their default
             }
             var config = NodeDirectives.read(List.of("--" + name, value));
-            assertTrue(config.find(name) != null, name);
+            assertTrue(config.findSetting(name) != null, name);
         }
     }
 
@@ -89,7 +89,7 @@ class NodeDirectivesTest {
     void missingDirIsAcceptedIfTheCommandLineOverridesIt(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("redis.conf"), "dir /not/there\nport 7000\n");
         var config = NodeDirectives.read(List.of(file.toString(), "--dir", directory.toString()));
-        assertEquals(directory, JournalDirectives.of(config).directory());
+        assertEquals(directory, JournalDirectives.of(config).dataDirectory());
         assertEquals(7000, ServerConfig.of(config).port());
     }
 
@@ -98,7 +98,7 @@ class NodeDirectivesTest {
         var config = ConfigTest.read("primaryauth a", "primaryuser b");
         assertEquals("a", ReplicationConfig.of(config).masterPassword());
         assertEquals("b", ReplicationConfig.of(config).masterUser());
-        config.set(List.of(new Assignment("primaryauth", "c")));
+        config.applyConfigSet(List.of(new Assignment("primaryauth", "c")));
         var found = new TreeMap<String, String>();
         config.collectMatching(Slice.of("primaryauth"), found);
         config.collectMatching(Slice.of("slave-p*"), found);
@@ -265,7 +265,7 @@ class NodeDirectivesTest {
     void renameCommandDirectivesAreParsed() throws Exception {
         var config = ConfigTest.read("rename-command CONFIG abc", "rename-command GET x");
         assertEquals(
-                Map.of("config", "abc", "get", "x"), RenamedCommands.of(config).newNames());
+                Map.of("config", "abc", "get", "x"), RenamedCommands.of(config).newNameByOriginalName());
     }
 
     @Test
@@ -422,9 +422,9 @@ class NodeDirectivesTest {
     @Test
     void encodingDirectivesHaveTheirDefaults() {
         var keyspace = KeyspaceDirectives.createLiveConfig(NodeDirectives.defaults());
-        assertEquals(EncodingConfig.DEFAULT, keyspace.encodings());
-        assertEquals(8192, keyspace.encodings().listNodeBytesMax());
-        assertEquals(Integer.MAX_VALUE, keyspace.encodings().listNodeEntriesMax());
+        assertEquals(EncodingConfig.DEFAULT, keyspace.encodingLimits());
+        assertEquals(8192, keyspace.encodingLimits().listNodeBytesMax());
+        assertEquals(Integer.MAX_VALUE, keyspace.encodingLimits().listNodeEntriesMax());
         assertEquals(10, keyspace.lfuLogFactor());
         assertEquals(1, keyspace.lfuDecayMinutes());
     }
@@ -435,7 +435,7 @@ class NodeDirectivesTest {
         var keyspace = KeyspaceDirectives.createLiveConfig(config);
         assertEquals(3, keyspace.lfuLogFactor());
         assertEquals(4, keyspace.lfuDecayMinutes());
-        config.set(List.of(
+        config.applyConfigSet(List.of(
                 new Assignment("hash-max-ziplist-entries", "1"),
                 new Assignment("hash-max-ziplist-value", "2"),
                 new Assignment("list-max-ziplist-size", "3"),
@@ -449,7 +449,7 @@ class NodeDirectivesTest {
                 new Assignment("stream-idmp-duration", "12"),
                 new Assignment("stream-idmp-maxsize", "13"),
                 new Assignment("hll-sparse-max-bytes", "14")));
-        assertEquals(new EncodingConfig(1, 2, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14), keyspace.encodings());
+        assertEquals(new EncodingConfig(1, 2, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14), keyspace.encodingLimits());
     }
 
     /// A positive size limits elements, a negative one bytes.
@@ -488,7 +488,7 @@ class NodeDirectivesTest {
                 "requirepass x",
                 "second-password y",
                 "enable-debug-command local");
-        var events = PubSubConfig.of(config).keyspaceEvents();
+        var events = PubSubConfig.of(config).notifiedEventClasses();
         assertTrue(events.publishes(EventClass.HASH));
         assertFalse(events.publishes(EventClass.KEY_MISS));
         assertFalse(events.has(EventClass.KEYEVENT));

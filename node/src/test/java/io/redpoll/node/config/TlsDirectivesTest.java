@@ -24,7 +24,7 @@ class TlsDirectivesTest {
 
     private static String setKeyFile(String path, String... arguments) throws Exception {
         var config = Config.of(ConfigSources.read(List.of(arguments)), TlsDirectives.ALL);
-        config.set(List.of(new Config.Assignment("tls-key-file", path)));
+        config.applyConfigSet(List.of(new Config.Assignment("tls-key-file", path)));
         return config.valueAsText("tls-key-file");
     }
 }

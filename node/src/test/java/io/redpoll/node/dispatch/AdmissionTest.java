@@ -140,12 +140,12 @@ class AdmissionTest {
     void writeIsRefusedOnEveryPath(Rule rule, Way way) {
         var state = new ServingState(false, TwoNodes.SELF);
         var client = begin(dispatch(state));
-        config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
+        config.setMaxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
         state.addRestrictions(rule.restriction);
         var replies = way.lines().stream().map(client::ask).toList();
         assertTrue(replies.stream().anyMatch(reply -> reply.contains(rule.code + " ")), replies::toString);
         state.liftRestrictions(rule.restriction);
-        config.maxmemoryBytes(0);
+        config.setMaxmemoryBytes(0);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
         assertEquals("+OK", client.ask("SET {k} next"), "it goes on as before");
     }
@@ -170,12 +170,12 @@ class AdmissionTest {
         var client = begin(dispatch(state));
         client.ask("MULTI");
         assertEquals("+QUEUED", client.ask("SET {k} new"));
-        config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
+        config.setMaxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
         state.addRestrictions(rule.restriction);
         var reply = client.ask("EXEC");
         assertTrue(reply.startsWith("-") && reply.contains(rule.code + " "), reply);
         state.liftRestrictions(rule.restriction);
-        config.maxmemoryBytes(0);
+        config.setMaxmemoryBytes(0);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
     }
 
@@ -187,7 +187,7 @@ class AdmissionTest {
         for (int i = 0; i < 2 * MEMORY_BYTES / value.length(); i++) {
             client.ask("SET other:" + i + " " + value);
         }
-        config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU).maxmemoryBytes(MEMORY_BYTES);
+        config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU).setMaxmemoryBytes(MEMORY_BYTES);
         for (int i = 0; i < 5; i++) {
             var replies = way.lines().stream().map(client::ask).toList();
             assertTrue(replies.getLast().endsWith("+OK"), replies::toString);
@@ -241,14 +241,14 @@ class AdmissionTest {
         var writer = begin(dispatch);
         var blocked = loop.client(dispatch);
         assertEquals("", blocked.ask("BLMOVE from to LEFT LEFT 0"));
-        config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
+        config.setMaxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
         state.addRestrictions(rule.restriction);
         assertTrue(writer.ask("LPUSH from x").startsWith("-" + rule.code));
         dispatch.keyWaits().resumeAll();
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
         state.liftRestrictions(rule.restriction);
-        config.maxmemoryBytes(0);
+        config.setMaxmemoryBytes(0);
         assertEquals(":1", writer.ask("LPUSH from x"));
         loop.runTasks();
         assertEquals("$1\r\nx", blocked.takeReplies());

@@ -346,7 +346,7 @@ public final class ModelNode implements AutoCloseable {
         try (var other = empty();
                 var applier = other.dispatch.appliers().forJournal(other.keyspace);
                 var records = Objects.requireNonNull(journal.openReader(0))) {
-            while (records.poll(1 << 20)) {
+            while (records.pollFrames(1 << 20)) {
                 long end = records.polledAddress() + records.polledBytes();
                 for (long frame = records.polledAddress(); frame < end; frame += Frame.totalBytes(frame)) {
                     applier.applyRecord(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
@@ -361,7 +361,7 @@ public final class ModelNode implements AutoCloseable {
         try (var other = empty();
                 var replay = new Replay(other.dispatch.appliers(), other.keyspace, (_, _) -> {});
                 var records = Objects.requireNonNull(journal.openReader(0))) {
-            while (records.poll(1 << 20)) {
+            while (records.pollFrames(1 << 20)) {
                 long end = records.polledAddress() + records.polledBytes();
                 for (long frame = records.polledAddress(); frame < end; frame += Frame.totalBytes(frame)) {
                     replay(frame, replay);

@@ -50,7 +50,7 @@ class LongInfoTest {
         public void write(InfoLines to) {
             long beforeBytes = liveHeapBytes();
             for (int i = 0; i < LINES; i++) {
-                to.line("field", VALUE);
+                to.addField("field", VALUE);
             }
             retainedBytes = liveHeapBytes() - beforeBytes;
         }

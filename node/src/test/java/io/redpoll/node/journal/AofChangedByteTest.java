@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A small log with a manifest, a base, two increments and every kind of line, in which bytes are changed.
 class AofChangedByteTest {
-    private static final Path LOG = AofNode.CONFIG.appendDirectoryPath();
+    private static final Path LOG = AofNode.CONFIG.aofDirectoryPath();
     private static final Path LAST = LOG.resolve("appendonly.aof.3.incr.aof");
     private static final String ACCEPT = "cluster-cli aof accept /data/appendonlydir/appendonly.aof.manifest";
     private static final CommandSink NOTHING = (_, _, _) -> {};
@@ -118,7 +118,7 @@ class AofChangedByteTest {
         assertEquals(1, accept().size());
         try (var node = AofNode.on(disk)) {
             assertTrue(node.keys.containsValue(other));
-            assertTrue(node.loaded.isEdited());
+            assertTrue(node.loaded.wasExternallyEdited());
             assertEquals(5, node.loaded.lastEpoch());
             node.journal.beginEpoch(6, "me");
             node.set(0, "after", "the edit");
@@ -183,7 +183,7 @@ class AofChangedByteTest {
         var last = AofNode.resp("SET", "last", "in the last record");
         edit(last, last + AofNode.resp("SET", "from", "redis"));
         assertEquals(commands.size() + 1, load().commandCount());
-        assertTrue(load().isEdited());
+        assertTrue(load().wasExternallyEdited());
         edit("last record", "LAST record");
         assertRefused();
     }
@@ -212,7 +212,8 @@ class AofChangedByteTest {
         var copy =
                 new AofTruncatedCopy(AofNode.CONFIG, JournalConfigs.in("/copy").build(), disk, NOTHING);
         assertThrows(JournalException.class, () -> copy.copyUpToPosition(end));
-        assertThrows(JournalException.class, () -> new AofRollback(AofNode.CONFIG, disk).truncateAt(end));
+        assertThrows(
+                JournalException.class, () -> new AofRollback(AofNode.CONFIG, disk).truncateAndSaveRemovedRecords(end));
     }
 
     private AofLoadResult load() throws IOException {

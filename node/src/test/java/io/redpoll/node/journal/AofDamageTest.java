@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /// error, or its torn end is cut off, or the damage does not matter; always in little time and with little memory.
 @Tag("slow")
 class AofDamageTest {
-    private static final Path LOG = AofNode.CONFIG.appendDirectoryPath();
+    private static final Path LOG = AofNode.CONFIG.aofDirectoryPath();
     private static final Path MANIFEST = LOG.resolve("appendonly.aof.manifest");
     private static final int FLIPS = 8_500;
     private static final int CUTS = 3_000;
@@ -103,7 +103,7 @@ class AofDamageTest {
         long allocatedBefore = bean.getCurrentThreadAllocatedBytes();
         try {
             var loaded = load(damaged, content);
-            assertFalse(loaded.isEdited(), () -> loaded.warnings() + ": " + where);
+            assertFalse(loaded.wasExternallyEdited(), () -> loaded.warnings() + ": " + where);
             told = String.join(" ", loaded.warnings());
             if (told.isEmpty()) {
                 assertEquals(whole.sum, content.sum, () -> "other data, and not a word: " + where);
@@ -206,7 +206,7 @@ class AofDamageTest {
             var cut = disk.copy();
             cut.put(last, Arrays.copyOf(content, length));
             var loaded = load(cut, new Content());
-            assertFalse(loaded.isEdited(), "cut to " + length);
+            assertFalse(loaded.wasExternallyEdited(), "cut to " + length);
             if (ends.isEmpty() || ends.getLast() != loaded.endPosition()) {
                 assertTrue(ends.isEmpty() || ends.getLast() < loaded.endPosition(), "cut to " + length);
                 ends.add(loaded.endPosition());
@@ -221,7 +221,7 @@ class AofDamageTest {
         var other = new MemoryDisk();
         try (var node = AofNode.on(other)) {
             node.set(0, "first", "value");
-            node.set(0, "second", Annotation.cutLineWithoutCrc(0, 0) + "crc=00000000\r\n and more");
+            node.set(0, "second", Annotation.truncationLineWithoutCrc(0, 0) + "crc=00000000\r\n and more");
             node.step();
         }
         var last = LOG.resolve("appendonly.aof.1.incr.aof");
@@ -230,7 +230,7 @@ class AofDamageTest {
 
         var loaded = load(other, new Content());
 
-        assertFalse(loaded.isEdited());
+        assertFalse(loaded.wasExternallyEdited());
         assertTrue(loaded.truncatedBytes() > 0);
     }
 }

@@ -49,7 +49,7 @@ final class AofNode implements AutoCloseable {
         journal = new Journal(config, 64 << 10);
         try {
             loaded = new AofLoader(config, disk).load(new Recorder());
-            journal.resetTo(loaded.endPosition(), loaded.epochs());
+            journal.resetTo(loaded.endPosition(), loaded.epochHistory());
             writer = threaded
                     ? AofWriter.start(journal, config, disk, () -> nowMs, loaded, errors::add)
                     : AofWriter.createUnstarted(journal, config, disk, () -> nowMs, loaded, errors::add);

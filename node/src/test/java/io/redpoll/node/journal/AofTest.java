@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Writing and loading are tested in one class, because a test of loading first needs files that the writer has made.
 @Tag("slow")
 class AofTest {
-    private static final Path LOG = AofNode.CONFIG.appendDirectoryPath();
+    private static final Path LOG = AofNode.CONFIG.aofDirectoryPath();
     private static final Path FIRST = LOG.resolve("appendonly.aof.1.incr.aof");
 
     private final MemoryDisk disk = new MemoryDisk();
@@ -62,7 +62,7 @@ class AofTest {
     @Test
     void bytesMatchTheDocumentation() throws IOException {
         try (var node = written()) {
-            assertEquals(4, node.journal.epochs().epoch());
+            assertEquals(4, node.journal.epochHistory().epoch());
             assertEquals(
                     """
                     #REDPOLL batch offset=0 epoch=0 bytes=0 crc=CRC
@@ -113,14 +113,14 @@ class AofTest {
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
         var loaded = AofNode.load(disk, strict, new ArrayList<>()).withoutEpochHistory();
         try (var journal = new Journal(strict, 64 << 10)) {
-            journal.resetTo(loaded.endPosition(), loaded.epochs());
+            journal.resetTo(loaded.endPosition(), loaded.epochHistory());
             var writer = AofWriter.createUnstarted(journal, strict, disk, () -> 0, loaded, _ -> {});
             journal.beginEpoch(2, "second");
             writer.close();
         }
 
         var commands = new ArrayList<String>();
-        assertTrue(AofNode.load(disk, strict, commands).isEdited());
+        assertTrue(AofNode.load(disk, strict, commands).wasExternallyEdited());
         assertEquals(List.of("0: SET one 1"), commands);
     }
 
@@ -130,7 +130,7 @@ class AofTest {
         EpochTable epochs;
         try (var node = written()) {
             end = node.journal.end();
-            epochs = node.journal.epochs();
+            epochs = node.journal.epochHistory();
             assertEquals(end, node.journal.file().durable());
         }
         try (var node = AofNode.on(disk)) {
@@ -146,9 +146,9 @@ class AofTest {
                             "0: SET f 5"),
                     node.commands);
             assertEquals(end, node.loaded.endPosition());
-            assertEquals(epochs, node.loaded.epochs());
+            assertEquals(epochs, node.loaded.epochHistory());
             assertEquals(List.of(), node.loaded.warnings());
-            assertFalse(node.loaded.isEdited());
+            assertFalse(node.loaded.wasExternallyEdited());
             assertEquals(end, node.journal.file().durable());
         }
     }
@@ -188,10 +188,13 @@ class AofTest {
             try (var node = AofNode.on(disk)) {
                 assertEquals(end, node.journal.end());
                 assertEquals(expected, node.keys);
-                assertFalse(node.loaded.isEdited(), () -> node.loaded.warnings().toString());
+                assertFalse(
+                        node.loaded.wasExternallyEdited(),
+                        () -> node.loaded.warnings().toString());
                 for (int i = random.nextInt(40); i > 0; i--) {
                     switch (random.nextInt(12)) {
-                        case 0 -> node.journal.beginEpoch(node.journal.epochs().epoch() + 1, "c" + i);
+                        case 0 ->
+                            node.journal.beginEpoch(node.journal.epochHistory().epoch() + 1, "c" + i);
                         case 1 -> node.setBoth(1, "x" + i, random.nextInt(16), "y" + i, "v" + life);
                         case 2 -> node.append(0, Frame.FLAG_NOOP, "n".repeat(1 + random.nextInt(30)));
                         case 3 -> node.rewrite();
@@ -223,7 +226,7 @@ class AofTest {
         try (var node = AofNode.on(disk)) {
             assertEquals("5: SET later 6", node.commands.getLast());
             assertEquals(7, node.commands.size());
-            assertEquals(4, node.loaded.epochs().epoch());
+            assertEquals(4, node.loaded.epochHistory().epoch());
             assertEquals(List.of(), node.loaded.warnings());
         }
     }
@@ -316,7 +319,7 @@ class AofTest {
                         () -> "cut at " + at);
             }
             try (var again = AofNode.on(torn)) {
-                assertFalse(again.loaded.isEdited(), () -> "cut at " + at + ": " + again.loaded.warnings());
+                assertFalse(again.loaded.wasExternallyEdited(), () -> "cut at " + at + ": " + again.loaded.warnings());
                 assertTrue(again.loaded.endPosition() >= previousEnd, () -> "cut at " + at);
                 assertTrue(again.commands.size() >= 2);
                 previousEnd = again.loaded.endPosition();
@@ -325,7 +328,7 @@ class AofTest {
             try (var third = AofNode.on(torn)) {
                 assertEquals("9: SET after cut", third.commands.getLast());
                 assertEquals(List.of(), third.loaded.warnings(), () -> "cut at " + at);
-                assertEquals(4, third.loaded.epochs().epoch());
+                assertEquals(4, third.loaded.epochHistory().epoch());
             }
         }
     }
@@ -367,8 +370,8 @@ class AofTest {
                         .getBytes(StandardCharsets.UTF_8));
         AofEdits.acceptEditedFiles(AofNode.CONFIG, disk, (_, _, _) -> {});
         try (var again = AofNode.on(disk)) {
-            assertTrue(again.loaded.isEdited());
-            assertEquals(EpochTable.EMPTY, again.loaded.epochs());
+            assertTrue(again.loaded.wasExternallyEdited());
+            assertEquals(EpochTable.EMPTY, again.loaded.epochHistory());
             assertEquals(4, again.loaded.lastEpoch());
             assertEquals(end, again.loaded.endPosition(), "positions never go back");
             assertNull(again.keys.get("3/b"));
@@ -379,8 +382,8 @@ class AofTest {
             again.rewrite();
         }
         try (var third = AofNode.on(disk)) {
-            assertFalse(third.loaded.isEdited(), third.loaded.warnings()::toString);
-            assertEquals(5, third.loaded.epochs().epoch());
+            assertFalse(third.loaded.wasExternallyEdited(), third.loaded.warnings()::toString);
+            assertEquals(5, third.loaded.epochHistory().epoch());
         }
     }
 
@@ -422,9 +425,9 @@ class AofTest {
             long offset = ends.get(i);
             var copy = disk.copy();
             var tail = new AofRollback(AofNode.CONFIG, copy);
-            assertThrows(JournalException.class, () -> tail.truncateAt(offset - 8));
-            assertThrows(JournalException.class, () -> tail.truncateAt(8));
-            var saved = tail.truncateAt(offset);
+            assertThrows(JournalException.class, () -> tail.truncateAndSaveRemovedRecords(offset - 8));
+            assertThrows(JournalException.class, () -> tail.truncateAndSaveRemovedRecords(8));
+            var saved = tail.truncateAndSaveRemovedRecords(offset);
             if (offset == end) {
                 assertNull(saved);
             } else {
@@ -434,7 +437,7 @@ class AofTest {
             }
             try (var again = AofNode.on(copy)) {
                 assertEquals(offset, again.loaded.endPosition());
-                assertFalse(again.loaded.isEdited(), again.loaded.warnings()::toString);
+                assertFalse(again.loaded.wasExternallyEdited(), again.loaded.warnings()::toString);
                 assertEquals(List.of(), again.loaded.warnings());
                 again.set(0, "after", "cut");
             }
@@ -482,7 +485,7 @@ class AofTest {
         var crashed = disk.crash(new Random(1));
         try (var old = AofNode.on(crashed)) {
             assertEquals(6, old.keys.size());
-            assertEquals(4, old.loaded.epochs().epoch());
+            assertEquals(4, old.loaded.epochHistory().epoch());
         }
         rewrite.commit();
         node.step();
@@ -494,10 +497,10 @@ class AofTest {
             assertEquals(
                     1_000_000
                             + 2
-                                    * Frame.sizeForPayload(AofNode.resp("SET", "newer", "increment")
+                                    * Frame.frameBytesForPayload(AofNode.resp("SET", "newer", "increment")
                                             .length()),
                     again.loaded.endPosition());
-            assertEquals(12, again.loaded.epochs().epoch());
+            assertEquals(12, again.loaded.epochHistory().epoch());
             assertEquals(List.of(), again.loaded.warnings());
         }
     }
@@ -519,7 +522,7 @@ class AofTest {
         var commands = new ArrayList<String>();
         var loaded = AofNode.load(disk, config, commands);
         assertEquals(List.of("0: SET a b", "0: SET a b"), commands);
-        assertEquals(3L * Frame.sizeForPayload(payload.length()), loaded.endPosition());
+        assertEquals(3L * Frame.frameBytesForPayload(payload.length()), loaded.endPosition());
     }
 
     @Test
@@ -560,7 +563,7 @@ class AofTest {
                 }
                 try (var again = AofNode.on(device.crash(random))) {
                     assertEquals(end, again.loaded.endPosition(), () -> "cut at " + at);
-                    assertFalse(again.loaded.isEdited(), again.loaded.warnings()::toString);
+                    assertFalse(again.loaded.wasExternallyEdited(), again.loaded.warnings()::toString);
                 }
             }
         }
@@ -608,7 +611,7 @@ class AofTest {
             long end = node.loaded.endPosition();
             long expectedAtLeast = durable;
             assertTrue(end >= expectedAtLeast && end <= written, () -> end + " of " + expectedAtLeast);
-            assertFalse(node.loaded.isEdited(), node.loaded.warnings()::toString);
+            assertFalse(node.loaded.wasExternallyEdited(), node.loaded.warnings()::toString);
             assertEquals(states.get(end), node.keys.toString());
         }
         return failed;
@@ -711,7 +714,7 @@ class AofTest {
             boolean isOurs = content.equals(ours);
             assertEquals(isOurs ? 4096 : 0, loaded.endPosition());
             assertEquals(isOurs ? 3 : 0, loaded.lastEpoch());
-            assertEquals(!isOurs, loaded.isEdited());
+            assertEquals(!isOurs, loaded.wasExternallyEdited());
         }
     }
 }

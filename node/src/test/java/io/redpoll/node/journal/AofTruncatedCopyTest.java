@@ -50,11 +50,11 @@ class AofTruncatedCopyTest {
             var to = target();
             var made = copyTo(to).copyUpToPosition(ends.get(i));
             assertEquals(ends.get(i), made.endPosition());
-            assertEquals(i == ends.size() - 1, made.isWholeLog());
-            assertFalse(AofCheck.checkAllFiles(to, disk, NOTHING).isEdited());
+            assertEquals(i == ends.size() - 1, made.hasCopiedEverything());
+            assertFalse(AofCheck.checkAllFiles(to, disk, NOTHING).wasExternallyEdited());
             try (var node = new AofNode(disk, to, false)) {
                 assertEquals(ends.get(i), node.loaded.endPosition());
-                assertEquals(3, node.loaded.epochs().epoch());
+                assertEquals(3, node.loaded.epochHistory().epoch());
                 assertEquals(keys.get(i), node.keys.size());
                 node.set(0, "after", "1");
                 node.step();
@@ -92,7 +92,7 @@ class AofTruncatedCopyTest {
             node.set(0, "three", "third");
             node.step();
         }
-        var increment = AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
+        var increment = AofNode.CONFIG.aofDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         int at = text(increment).indexOf("second");
         var bytes = disk.bytes(increment);
         bytes[at] ^= 1;
@@ -128,7 +128,7 @@ class AofTruncatedCopyTest {
             node.setBoth(0, "two", 1, "three", "later");
             node.step();
         }
-        var text = text(AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof"));
+        var text = text(AofNode.CONFIG.aofDirectoryPath().resolve("appendonly.aof.1.incr.aof"));
         assertTrue(text.contains("\r\n#TS:" + last + "\r\n"), text);
 
         var to = target();
@@ -136,7 +136,7 @@ class AofTruncatedCopyTest {
         try (var node = new AofNode(disk, to, false)) {
             assertEquals("{0/one=1}", node.keys.toString());
         }
-        assertTrue(copyTo(target()).copyUpToSecond(last + 10).isWholeLog());
+        assertTrue(copyTo(target()).copyUpToSecond(last + 10).hasCopiedEverything());
         var early = refusal(() -> copyTo(target()).copyUpToSecond(last - 10));
         assertTrue(early.contains("has timestamps only from"), early);
     }
@@ -182,12 +182,12 @@ class AofTruncatedCopyTest {
             node.step();
         }
         var to = target();
-        var left = to.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
+        var left = to.aofDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         disk.put(left, new byte[] {1});
         assertTrue(refusal(() -> copyTo(to).copyUpToPosition(end)).contains("is not empty"));
         assertEquals(1, disk.bytes(left).length);
         var withData = target();
-        disk.put(withData.directory().resolve("dump.rdb"), new byte[] {1});
+        disk.put(withData.dataDirectory().resolve("dump.rdb"), new byte[] {1});
         assertTrue(refusal(() -> copyTo(withData).copyUpToPosition(end)).contains("is not empty"));
     }
 
@@ -208,16 +208,16 @@ class AofTruncatedCopyTest {
             node.set(0, "two", "2");
             node.step();
         }
-        var increment = AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
+        var increment = AofNode.CONFIG.aofDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         var edited = text(increment).replace(AofNode.resp("SET", "one", "1"), AofNode.resp("SET", "one", "12345"));
         disk.put(increment, edited.getBytes(StandardCharsets.ISO_8859_1));
         AofEdits.acceptEditedFiles(AofNode.CONFIG, disk, NOTHING);
-        assertTrue(AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).isEdited());
+        assertTrue(AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).wasExternallyEdited());
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
         var refused = refusal(() -> AofNode.load(disk, strict, new ArrayList<>()));
         assertTrue(refused.contains("With aof-verify strict"), refused);
         assertTrue(refusal(() -> copyTo(target()).copyUpToPosition(8)).contains("it was edited"));
-        assertTrue(AofCheck.checkAllFiles(AofNode.CONFIG, disk, NOTHING).isEdited());
+        assertTrue(AofCheck.checkAllFiles(AofNode.CONFIG, disk, NOTHING).wasExternallyEdited());
     }
 
     private static String refusal(Executable attempt) {

@@ -53,7 +53,7 @@ class AofWithRedisTest {
         try (var node = new AofNode(Disk.system(), config(), true)) {
             assertEquals(end, node.loaded.endPosition());
             assertEquals(1003, node.keys.size());
-            assertEquals(2, node.loaded.epochs().epoch());
+            assertEquals(2, node.loaded.epochHistory().epoch());
         }
         try (var redis = new Redis(directory, "--aof-use-rdb-preamble", "no")) {
             assertEquals("after", redis.call("GET", "key 0"));
@@ -67,7 +67,7 @@ class AofWithRedisTest {
         }
         try (var node = new AofNode(Disk.system(), config(), true)) {
             assertEquals("yes", node.keys.get("1/from redis"));
-            assertTrue(node.loaded.isEdited(), "others know nothing of what redis added");
+            assertTrue(node.loaded.wasExternallyEdited(), "others know nothing of what redis added");
             node.set(1, "from us", "too");
         }
         try (var redis = new Redis(directory, "--aof-use-rdb-preamble", "no")) {
@@ -91,7 +91,7 @@ class AofWithRedisTest {
         var loaded = AofNode.load(Disk.system(), config(), commands);
         assertEquals(List.of("0: SET a 1", "5: SET b 2", "5: SET c 3"), commands);
         assertTrue(loaded.hasFiles());
-        assertTrue(loaded.isEdited());
+        assertTrue(loaded.wasExternallyEdited());
         assertFalse(loaded.warnings().isEmpty());
     }
 

@@ -44,7 +44,7 @@ class BacklogLimitsTest {
     void backlogTakesOnlyFreeMemory() {
         append(1_500, 100_000);
         assertFalse(ceiling.isNearCeiling());
-        assertTrue(journal.end() - journal.backlogStart() > 80 * MIB);
+        assertTrue(journal.end() - journal.backlogStartPosition() > 80 * MIB);
         otherBytes = 80 * MIB;
         journal.trimMemory(0);
         assertFalse(ceiling.isNearCeiling());
@@ -85,11 +85,11 @@ class BacklogLimitsTest {
                 journal.trimMemory(TimeUnit.SECONDS.toNanos(2));
                 assertTrue(stalled.hasLostPosition());
             }
-            assertTrue(file.poll(MIB));
-            assertFalse(file.poll(MIB));
+            assertTrue(file.pollFrames(MIB));
+            assertFalse(file.pollFrames(MIB));
             assertTrue(journal.memoryBytes() <= 2 * MIB);
             append(1, 10);
-            assertTrue(file.poll(MIB));
+            assertTrue(file.pollFrames(MIB));
             assertEquals(journal.end(), file.endPosition());
         }
     }
@@ -105,13 +105,13 @@ class BacklogLimitsTest {
     @Test
     void aofBackPressureStartsSoonerAboveTheMemoryCeiling() {
         var file = journal.file();
-        file.markWrittenTo(0, file.resetGeneration());
+        file.markWrittenTo(0, file.journalResetCount());
         file.onChunkAdded(10 * MIB);
-        assertFalse(file.isCongested());
+        assertFalse(file.isLaggingTooFar());
 
         otherBytes = ceiling.bytes() + 10 * MIB;
         file.onChunkAdded(11 * MIB);
 
-        assertTrue(file.isCongested());
+        assertTrue(file.isLaggingTooFar());
     }
 }

@@ -45,7 +45,7 @@ class JournalStressTest {
             for (var each : readers) {
                 each.get();
             }
-            assertEquals(journal.end(), journal.publishedEnd());
+            assertEquals(journal.end(), journal.publishedEndPosition());
         }
     }
 
@@ -78,7 +78,7 @@ class JournalStressTest {
                 long position = 0;
                 int seen = 0;
                 while (seen < APPENDERS * RECORDS) {
-                    if (!reader.poll(1 + seen % 5000)) {
+                    if (!reader.pollFrames(1 + seen % 5000)) {
                         reader.awaitAppend(50_000_000);
                         continue;
                     }

@@ -40,7 +40,7 @@ class JournalTest {
 
     private static List<String> drain(Reader reader) {
         var texts = new ArrayList<String>();
-        while (reader.poll(256)) {
+        while (reader.pollFrames(256)) {
             for (long at = 0; at < reader.polledBytes(); at += Frame.totalBytes(reader.polledAddress() + at)) {
                 long frame = reader.polledAddress() + at;
                 texts.add(new Slice()
@@ -57,7 +57,7 @@ class JournalTest {
         assertEquals(32, append("12345678"));
         assertEquals(56, append("123456789"));
         assertEquals(56, journal.end());
-        assertEquals(56, journal.publishedEnd());
+        assertEquals(56, journal.publishedEndPosition());
     }
 
     @Test
@@ -72,14 +72,14 @@ class JournalTest {
             }
             assertEquals(expected, drain(reader));
             assertEquals(journal.end(), reader.position());
-            assertFalse(reader.poll(100));
+            assertFalse(reader.pollFrames(100));
         }
     }
 
     @Test
     void readerOpensWhileAnAppenderIsAboutToAddAChunk() {
         var full = journal.currentChunk();
-        long start = full.reserve(full.capacity + 8);
+        long start = full.reserveAndGetOffset(full.capacityBytes + 8);
         CompletableFuture.runAsync(() -> opened(journal.openReader(0)).close())
                 .orTimeout(20, TimeUnit.SECONDS)
                 .join();
@@ -90,7 +90,7 @@ class JournalTest {
     void frameKeepsItsHeaderFields() {
         try (var reader = opened(journal.openReader(0))) {
             append("hello");
-            assertTrue(reader.poll(100));
+            assertTrue(reader.pollFrames(100));
             assertEquals(3, Frame.db(reader.polledAddress()));
             assertEquals(77, Frame.slot(reader.polledAddress()));
             assertEquals(0, Frame.flags(reader.polledAddress()));
@@ -132,7 +132,7 @@ class JournalTest {
         assertNull(journal.openReader(0));
         assertNull(journal.openReader(middle + 8), "not a frame's boundary");
         assertNull(journal.openReader(journal.end() + 8), "not written yet");
-        assertTrue(journal.end() - journal.backlogStart() >= 10_000);
+        assertTrue(journal.end() - journal.backlogStartPosition() >= 10_000);
         try (var reader = opened(journal.openReader(middle))) {
             assertEquals("record 801", drain(reader).getFirst());
         }
@@ -144,13 +144,13 @@ class JournalTest {
             journal.configure(
                     JournalConfigs.in("none").backlog(0).replicaLag(4096).build());
             append("first");
-            assertTrue(reader.poll(100));
+            assertTrue(reader.pollFrames(100));
             for (int i = 0; i < 1000; i++) {
                 append("record " + i);
             }
             assertTrue(reader.hasLostPosition());
             assertEquals(5, Frame.payloadLength(reader.polledAddress()), "what it had polled is still there");
-            assertFalse(reader.poll(100));
+            assertFalse(reader.pollFrames(100));
         }
         append("more");
         assertTrue(journal.memoryBytes() <= 12 * 1024, () -> "held: " + journal.memoryBytes());
@@ -179,7 +179,7 @@ class JournalTest {
             }
             append("y".repeat(10_000));
             try (var copy = opened(replica.openReader(0))) {
-                while (reader.poll(700)) {
+                while (reader.pollFrames(700)) {
                     assertEquals(
                             reader.endPosition(),
                             replica.appendFrames(reader.position(), reader.polledAddress(), reader.polledBytes()));
@@ -191,8 +191,8 @@ class JournalTest {
                 assertEquals(501 + 1, drain(copy).size());
             }
             assertEquals(journal.end(), replica.end());
-            assertEquals(journal.epochs(), replica.epochs());
-            assertEquals(7, replica.epochs().epoch());
+            assertEquals(journal.epochHistory(), replica.epochHistory());
+            assertEquals(7, replica.epochHistory().epoch());
         }
     }
 
@@ -202,14 +202,14 @@ class JournalTest {
         try (var reader = opened(journal.openReader(0))) {
             journal.resetTo(1_000_000, EpochTable.EMPTY.withEpoch(3, 500, "a"));
             assertTrue(reader.hasLostPosition());
-            assertFalse(reader.poll(100));
+            assertFalse(reader.pollFrames(100));
         }
         assertEquals(1_000_000, journal.end());
         assertEquals(1_000_016, append("new"));
         try (var reader = opened(journal.openReader(1_000_000))) {
             assertEquals(List.of("new"), drain(reader));
         }
-        assertEquals(3, journal.epochs().epoch());
+        assertEquals(3, journal.epochHistory().epoch());
     }
 
     private static Reader opened(@Nullable Reader reader) {

@@ -24,7 +24,7 @@ class ManifestTest {
     @Test
     void aHugeManifestIsRefusedWithoutReadingIt() throws IOException {
         var disk = new MemoryDisk();
-        var directory = AofNode.CONFIG.appendDirectoryPath();
+        var directory = AofNode.CONFIG.aofDirectoryPath();
         disk.createDirectories(directory);
         disk.put(directory.resolve(Manifest.fileNameFor("x")), new byte[Manifest.FILE_BYTES_MAX + 1]);
 

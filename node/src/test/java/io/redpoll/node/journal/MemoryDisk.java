@@ -235,7 +235,7 @@ public final class MemoryDisk implements Disk {
             private long size;
 
             @Override
-            public long totalBytes() {
+            public long fileSystemTotalBytes() {
                 return 32 << 20;
             }
 
@@ -247,7 +247,7 @@ public final class MemoryDisk implements Disk {
             }
 
             @Override
-            public boolean resize(long bytes) {
+            public boolean tryResizeReservation(long bytes) {
                 synchronized (MemoryDisk.this) {
                     if (bytes - size > room) {
                         return false;

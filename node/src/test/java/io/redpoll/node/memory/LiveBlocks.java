@@ -45,7 +45,7 @@ public final class LiveBlocks implements MemoryChecker {
     }
 
     @Override
-    public void requireLive(long address, long length) {
+    public void requireAllocated(long address, long length) {
         if (length == 0) {
             return;
         }
@@ -124,7 +124,7 @@ public final class LiveBlocks implements MemoryChecker {
         if (!isSet(begins, granule, WORDS)) {
             throw wrong("a block that is freed, but not allocated", address, length);
         }
-        requireLive(address, length);
+        requireAllocated(address, length);
         boolean seemsLonger = goesOn(end + 1);
         if (seemsLonger && goesOn(end + 1)) {
             throw wrong("a block that is freed with a smaller size", address, length);

@@ -15,16 +15,16 @@ class LiveBlocksTest {
     private final LiveBlocks blocks = new LiveBlocks();
 
     private void refuses(long address, long length) {
-        assertThrows(AssertionError.class, () -> blocks.requireLive(address, length));
+        assertThrows(AssertionError.class, () -> blocks.requireAllocated(address, length));
     }
 
     @Test
     void onlyRangesWithinOneBlockAreLive() {
         blocks.onAllocated(BASE, 24);
         blocks.onAllocated(BASE + 24, 40);
-        blocks.requireLive(BASE, 24);
-        blocks.requireLive(BASE + 23, 1);
-        blocks.requireLive(BASE + 24, 40);
+        blocks.requireAllocated(BASE, 24);
+        blocks.requireAllocated(BASE + 23, 1);
+        blocks.requireAllocated(BASE + 24, 40);
         refuses(BASE, 25);
         refuses(BASE + 17, 8);
         refuses(BASE + 24, 41);
@@ -33,8 +33,8 @@ class LiveBlocksTest {
         refuses(BASE, -1);
         blocks.onFreed(BASE, 24);
         refuses(BASE, 1);
-        blocks.requireLive(BASE + 24, 8);
-        blocks.requireLive(BASE + (1L << 30), 1 << 20); // this memory was never reported
+        blocks.requireAllocated(BASE + 24, 8);
+        blocks.requireAllocated(BASE + (1L << 30), 1 << 20); // this memory was never reported
     }
 
     @Test
@@ -75,7 +75,7 @@ class LiveBlocksTest {
             }
             boolean live = true;
             try {
-                blocks.requireLive(from, length);
+                blocks.requireAllocated(from, length);
             } catch (AssertionError e) {
                 live = false;
             }

@@ -9,26 +9,26 @@ class ShortageTimerTest {
 
     @Test
     void shortageLastsUntilThereIsEnoughMemory() {
-        assertEquals(0, timer.updateAndMeasureMs(true, 5_000));
-        assertEquals(900, timer.updateAndMeasureMs(true, 5_900));
-        assertEquals(1_800, timer.updateAndMeasureMs(true, 6_800));
-        assertEquals(0, timer.updateAndMeasureMs(false, 6_900));
-        assertEquals(0, timer.updateAndMeasureMs(true, 7_000));
+        assertEquals(0, timer.updateAndGetShortageMs(true, 5_000));
+        assertEquals(900, timer.updateAndGetShortageMs(true, 5_900));
+        assertEquals(1_800, timer.updateAndGetShortageMs(true, 6_800));
+        assertEquals(0, timer.updateAndGetShortageMs(false, 6_900));
+        assertEquals(0, timer.updateAndGetShortageMs(true, 7_000));
     }
 
     @Test
     void separateBurstsCountAsSeparateShortages() {
-        timer.updateAndMeasureMs(true, 5_000);
+        timer.updateAndGetShortageMs(true, 5_000);
 
-        assertEquals(0, timer.updateAndMeasureMs(true, 5_000 + ShortageTimer.UPDATE_GAP_MS_MAX));
+        assertEquals(0, timer.updateAndGetShortageMs(true, 5_000 + ShortageTimer.UPDATE_GAP_MS_MAX));
     }
 
     @Test
     void durationIsNotNegativeIfTheClockIsSetBack() {
-        timer.updateAndMeasureMs(true, 5_000);
+        timer.updateAndGetShortageMs(true, 5_000);
 
-        assertEquals(0, timer.updateAndMeasureMs(true, 4_990));
-        assertEquals(0, timer.updateAndMeasureMs(true, 1_000));
-        assertEquals(10, timer.updateAndMeasureMs(true, 1_010));
+        assertEquals(0, timer.updateAndGetShortageMs(true, 4_990));
+        assertEquals(0, timer.updateAndGetShortageMs(true, 1_000));
+        assertEquals(10, timer.updateAndGetShortageMs(true, 1_010));
     }
 }

@@ -9,7 +9,7 @@ class SizeClassTest {
     @Test
     void roundingWastesAtMostEightBytesOrAnEighth() {
         for (long bytes = 1; bytes < 1 << 20; bytes++) {
-            long rounded = SizeClass.roundUp(bytes);
+            long rounded = SizeClass.roundUpToBlockBytes(bytes);
             assertTrue(rounded >= bytes);
             assertTrue(rounded - bytes < Math.max(8, bytes / 8 + 1), () -> rounded + " from less");
         }

@@ -41,7 +41,7 @@ class SlabTest {
     void blocksDoNotOverlap() throws Exception {
         var random = new SplittableRandom(Seed.get());
         Leaks.none(slab, () -> {
-            var cache = slab.openCache();
+            var cache = slab.openThreadCache();
             var blocks = new ArrayList<Block>();
             for (int i = 0; i < 40_000; i++) {
                 if (blocks.isEmpty() || random.nextInt(5) < 3) {
@@ -61,9 +61,9 @@ class SlabTest {
 
     @Test
     void blocksOfWholeCacheLinesAreAligned() {
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         for (long bytes = 64; bytes <= 9216; bytes += 64) {
-            if (SizeClass.roundUp(bytes) == bytes) {
+            if (SizeClass.roundUpToBlockBytes(bytes) == bytes) {
                 for (int i = 0; i < 10; i++) {
                     assertEquals(0, cache.allocate(bytes) % 64);
                 }
@@ -74,7 +74,7 @@ class SlabTest {
     @Test
     @Rotates
     void freedSpansAreReusedForOtherSizeClasses() {
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         long reserved = 0;
         for (int bytes = 24; bytes <= 120; bytes += 8) {
             var blocks = new long[400_000];
@@ -91,7 +91,7 @@ class SlabTest {
 
     @Test
     void emptyRegionsGoBackToTheSystem() {
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         var blocks = new long[2_000_000];
         for (int i = 0; i < blocks.length; i++) {
             blocks[i] = cache.allocate(40);
@@ -107,7 +107,7 @@ class SlabTest {
 
     @Test
     void freeSpansOfAPartlyUsedRegionAreReturnedToTheOs() {
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         var blocks = new ArrayList<Block>();
         for (int i = 0; i < 1_000; i++) {
             blocks.add(Block.of(cache, 1 << 10, 7));
@@ -116,7 +116,7 @@ class SlabTest {
         blocks.forEach(block -> block.free(cache));
         cache.releaseCachedBlocks();
 
-        slab.discardFreePages();
+        slab.returnFreePagesToOs();
         long filled = blocks.stream()
                 .filter(block -> Memory.getLongUnchecked(block.address() + Long.BYTES) != 0)
                 .count();
@@ -129,7 +129,7 @@ class SlabTest {
     @Test
     void freeLargeBlocksOfAPartlyUsedSpanAreReturnedToTheOs() {
         int bytes = 18 << 10;
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         var kept = new ArrayList<Block>();
         var freed = new ArrayList<Block>();
         for (int i = 0; i < 50; i++) {
@@ -139,7 +139,7 @@ class SlabTest {
         freed.forEach(block -> block.free(cache));
         cache.releaseCachedBlocks();
 
-        slab.discardFreePages();
+        slab.returnFreePagesToOs();
         freed.forEach(block -> assertEquals(0, Memory.getLongUnchecked(block.address() + bytes / 2)));
         freed.forEach(_ -> kept.add(Block.of(cache, bytes, 9)));
         assertEquals(Spans.LARGE_SPAN_BYTES, slab.reservedBytes(), "the freed blocks are used again");
@@ -149,9 +149,9 @@ class SlabTest {
 
     @Test
     void largeAllocationsAreCountedAndReused() {
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         long first = cache.allocate(1_000_000);
-        assertEquals(SizeClass.roundUp(1_000_000), slab.exactUsedBytes());
+        assertEquals(SizeClass.roundUpToBlockBytes(1_000_000), slab.exactUsedBytes());
         cache.free(first, 1_000_000);
         assertEquals(0, slab.reservedBytes());
         assertEquals(first, cache.allocate(990_000));
@@ -164,25 +164,25 @@ class SlabTest {
         var small = new Slab(4 * inUseMax);
         var random = new SplittableRandom(Seed.get());
         Leaks.none(small, () -> {
-            var cache = small.openCache();
+            var cache = small.openThreadCache();
             var blocks = new ArrayList<long[]>();
             long taken = 0;
             for (int round = 0; round < 25; round++) {
                 long longest = (256 << 10) + random.nextLong(inUseMax / 4);
                 for (int i = 0; i < 200; i++) {
-                    long bytes = SizeClass.BLOCK_BYTES_MAX + 1 + random.nextLong(longest);
-                    while (taken + SizeClass.roundUp(bytes) > inUseMax) {
+                    long bytes = SizeClass.SMALL_BLOCK_BYTES_MAX + 1 + random.nextLong(longest);
+                    while (taken + SizeClass.roundUpToBlockBytes(bytes) > inUseMax) {
                         var freed = blocks.remove(random.nextInt(blocks.size()));
                         assertEquals(freed[0] ^ freed[1], Memory.getLong(freed[0]));
                         assertEquals(freed[0], Memory.getLong(freed[0] + freed[1] - 8));
                         cache.free(freed[0], freed[1]);
-                        taken -= SizeClass.roundUp(freed[1]);
+                        taken -= SizeClass.roundUpToBlockBytes(freed[1]);
                     }
                     long address = cache.allocate(bytes);
                     Memory.putLong(address, address ^ bytes);
                     Memory.putLong(address + bytes - 8, address);
                     blocks.add(new long[] {address, bytes});
-                    taken += SizeClass.roundUp(bytes);
+                    taken += SizeClass.roundUpToBlockBytes(bytes);
                     assertEquals(taken, small.reservedBytes());
                 }
             }
@@ -194,10 +194,10 @@ class SlabTest {
     /// With best fit, each round would leave a hole that is just too small for the large pieces.
     @Test
     void gapsBetweenSmallAllocationsAreReused() {
-        long small = SizeClass.BLOCK_BYTES_MAX + 1;
+        long small = SizeClass.SMALL_BLOCK_BYTES_MAX + 1;
         long large = 48 << 20;
         long larger = 64 << 20;
-        var cache = new Slab().openCache();
+        var cache = new Slab().openThreadCache();
         long top = cache.allocate(large);
         long second = cache.allocate(large);
         long guard = cache.allocate(large);
@@ -226,7 +226,7 @@ class SlabTest {
             for (int t = 0; t < 3; t++) {
                 int seed = t;
                 threads.add(Thread.ofPlatform().start(() -> {
-                    var cache = slab.openCache();
+                    var cache = slab.openThreadCache();
                     var random = new SplittableRandom(Seed.of(seed));
                     for (int i = 0; i < 20_000; i++) {
                         handed.add(Block.of(cache, 1 + random.nextInt(300), i));
@@ -243,14 +243,14 @@ class SlabTest {
             for (var thread : threads) {
                 thread.join();
             }
-            var cache = slab.openCache();
+            var cache = slab.openThreadCache();
             handed.forEach(block -> block.free(cache));
         });
     }
 
     @Test
     void slabContainsOnlyItsOwnAddresses() {
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         long small = cache.allocate(8);
         long large = cache.allocate(10_000_000);
         assertTrue(slab.isSafeToRead(small));
@@ -264,14 +264,14 @@ class SlabTest {
     @Test
     void largeAllocationIsNeverCountedAsWaste() {
         var changes = CompletableFuture.runAsync(() -> {
-            var cache = slab.openCache();
+            var cache = slab.openThreadCache();
             for (int i = 0; i < 10_000; i++) {
                 cache.free(cache.allocate(1 << 20), 1 << 20);
             }
         });
 
         while (!changes.isDone()) {
-            assertEquals(0, slab.wastedBytes());
+            assertEquals(0, slab.unusedBytesInSpans());
         }
         changes.join();
     }

@@ -19,9 +19,9 @@ class CommandLogTest {
             log.add(0, 0, Collections.nCopies(ARGUMENTS, new byte[ARGUMENT_BYTES]), "client", "", Long.MAX_VALUE);
         }
         assertTrue(
-                (long) log.size() * ARGUMENTS * ARGUMENT_BYTES < RecentEntries.BYTES_MAX,
+                (long) log.size() * ARGUMENTS * ARGUMENT_BYTES < RecentEntries.HEAP_BYTES_MAX,
                 () -> log.size() + " entries");
-        assertEquals(9999, log.latest(1).getFirst().id());
+        assertEquals(9999, log.latestEntries(1).getFirst().id());
         log.clear();
         log.add(0, 0, Collections.nCopies(1, new byte[1]), "client", "", 10);
         assertEquals(1, log.size());

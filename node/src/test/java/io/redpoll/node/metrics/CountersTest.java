@@ -10,7 +10,7 @@ class CountersTest {
     private final Counters counters = new Counters();
 
     private long errorsOf(String code) {
-        var count = counters.errorsByCode().get(code);
+        var count = counters.errorCountsByCode().get(code);
         return count == null ? 0 : count.sum();
     }
 
@@ -21,7 +21,7 @@ class CountersTest {
             counters.countErrorReply("E" + i);
         }
         counters.countErrorReply("E1");
-        assertEquals(128, counters.errorsByCode().size());
+        assertEquals(128, counters.errorCountsByCode().size());
         assertEquals(2, errorsOf("E1"));
         assertEquals(1, errorsOf("E127"));
         assertEquals(0, errorsOf("E128"));

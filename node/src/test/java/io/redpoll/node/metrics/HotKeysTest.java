@@ -24,7 +24,7 @@ class HotKeysTest {
 
     private static List<String> ranked(List<HotKeys.Ranked> ranking) {
         return ranking.stream()
-                .map(each -> new String(each.key, StandardCharsets.UTF_8) + " " + each.cost)
+                .map(each -> new String(each.key, StandardCharsets.UTF_8) + " " + each.totalNsOrBytes)
                 .toList();
     }
 
@@ -42,7 +42,7 @@ class HotKeysTest {
         assertEquals(
                 List.of("key:1 59", "key:2 58", "key:3 57", "key:4 56", "key:5 55"), ranked(found.topKeysByBytes()));
         assertEquals(new Cost(15_000, 285), found.totalCost());
-        assertEquals(new Cost(15_000, 285), found.sampledCost());
+        assertEquals(new Cost(15_000, 285), found.sampledCommandsCost());
         assertEquals(5, found.startedAtMs());
     }
 
@@ -102,9 +102,10 @@ class HotKeysTest {
         var found = search.results();
         assertEquals(10_000, found.selectedSlotsCost().durationNs());
         assertTrue(
-                found.sampledCost().durationNs() > 700 && found.sampledCost().durationNs() < 1300,
-                found.sampledCost().toString());
-        assertEquals(List.of("key:1 " + found.sampledCost().durationNs()), ranked(found.topKeysByTime()));
+                found.sampledCommandsCost().durationNs() > 700
+                        && found.sampledCommandsCost().durationNs() < 1300,
+                found.sampledCommandsCost().toString());
+        assertEquals(List.of("key:1 " + found.sampledCommandsCost().durationNs()), ranked(found.topKeysByTime()));
     }
 
     @Test
@@ -114,7 +115,7 @@ class HotKeysTest {
         assertTrue(search.isRunning(now));
         assertFalse(search.isRunning(now + TimeUnit.SECONDS.toNanos(2)));
         search.recordKeyCommand(1, 1, List.of(key(1))::get, 1);
-        assertTrue(search.results().isOver());
+        assertTrue(search.results().hasEnded());
         assertEquals(2000, search.results().durationMs());
         assertEquals(List.of(), search.results().topKeysByTime());
     }

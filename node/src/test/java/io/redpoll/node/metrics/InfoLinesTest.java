@@ -11,7 +11,7 @@ class InfoLinesTest {
     void valueCannotInjectALine() {
         var lines = new ArrayList<String>();
 
-        new InfoLines(lines::add).line("master0", "name=a\r\nprocess_id:1");
+        new InfoLines(lines::add).addField("master0", "name=a\r\nprocess_id:1");
 
         assertEquals(List.of("master0:name=a  process_id:1"), lines);
     }

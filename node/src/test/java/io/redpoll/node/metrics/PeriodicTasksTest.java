@@ -18,7 +18,7 @@ class PeriodicTasksTest {
                 runs.countDown();
                 throw new OutOfMemoryError("unable to create native thread");
             });
-            tasks.start();
+            tasks.scheduleNextRun();
             assertTrue(runs.await(1, TimeUnit.MINUTES));
             timer.shutdownNow();
         }

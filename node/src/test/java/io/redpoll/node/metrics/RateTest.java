@@ -18,14 +18,14 @@ class RateTest {
     @Test
     void oneSampleGivesNoRate() {
         sample(1_000_000);
-        assertEquals(0, rate.perSecond());
+        assertEquals(0, rate.ratePerSecond());
     }
 
     @Test
     void rateIsTheDifferenceOfTwoSamples() {
         sample(1_000);
         sample(1_050);
-        assertEquals(500, rate.perSecond());
+        assertEquals(500, rate.ratePerSecond());
     }
 
     @Test
@@ -35,7 +35,7 @@ class RateTest {
         for (int i = 0; i < 16; i++) {
             sample(1_000_000);
         }
-        assertEquals(0, rate.perSecond());
+        assertEquals(0, rate.ratePerSecond());
     }
 
     @Test
@@ -46,13 +46,13 @@ class RateTest {
         sample(1_000);
         nowNs += 10 * SAMPLE_NS;
         sample(1_000);
-        assertEquals(0, rate.perSecond());
+        assertEquals(0, rate.ratePerSecond());
     }
 
     @Test
     void counterResetGivesNoNegativeRate() {
         sample(1_000);
         sample(0);
-        assertEquals(0, rate.perSecond());
+        assertEquals(0, rate.ratePerSecond());
     }
 }

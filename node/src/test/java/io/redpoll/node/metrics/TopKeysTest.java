@@ -12,7 +12,7 @@ class TopKeysTest {
         for (int i = 0; i < 100; i++) {
             top.add(Slice.of(i + "k".repeat(60_000)), 1);
         }
-        assertTrue(top.ranking().size() * 60_000L <= RecentEntries.BYTES_MAX / 2);
+        assertTrue(top.ranking().size() * 60_000L <= RecentEntries.HEAP_BYTES_MAX / 2);
         top.clear();
     }
 }

@@ -127,7 +127,7 @@ class DamagedDumpTest {
         for (int i = 0; i < PAYLOADS; i++) {
             var payload = withoutChecksum(dumps.get(i % dumps.size()).clone());
             for (int damages = 1 + random.nextInt(3); damages > 0; damages--) {
-                int at = random.nextInt(payload.length - RdbFile.PAYLOAD_FOOTER_BYTES);
+                int at = random.nextInt(payload.length - RdbFile.DUMP_FOOTER_BYTES);
                 payload[at] =
                         (byte) (random.nextBoolean() ? random.nextInt(256) : payload[at] ^ 1 << random.nextInt(8));
             }
@@ -145,11 +145,11 @@ class DamagedDumpTest {
         var random = new SplittableRandom(Seed.get());
         var payloads = new ArrayList<byte[]>();
         for (int i = 0; i < RANDOM_PAYLOADS; i++) {
-            var payload = new byte[RdbFile.PAYLOAD_FOOTER_BYTES + 1 + random.nextInt(1 << random.nextInt(9))];
+            var payload = new byte[RdbFile.DUMP_FOOTER_BYTES + 1 + random.nextInt(1 << random.nextInt(9))];
             random.nextBytes(payload);
             payload[0] = (byte) random.nextInt(TYPES);
-            payload[payload.length - RdbFile.PAYLOAD_FOOTER_BYTES] = 10;
-            payload[payload.length - RdbFile.PAYLOAD_FOOTER_BYTES + 1] = 0;
+            payload[payload.length - RdbFile.DUMP_FOOTER_BYTES] = 10;
+            payload[payload.length - RdbFile.DUMP_FOOTER_BYTES + 1] = 0;
             payloads.add(withoutChecksum(payload));
         }
         restored(payloads, 0);

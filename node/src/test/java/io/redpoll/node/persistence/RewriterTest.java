@@ -106,7 +106,7 @@ class RewriterTest {
                             recovery,
                             rewriter,
                             snapshots,
-                            config()::directory)
+                            config()::dataDirectory)
                     .reloadViaAppendOnlyFile();
         }
     }
@@ -199,7 +199,7 @@ class RewriterTest {
             promotion.join();
 
             assertEquals(List.of(), fatalErrors);
-            assertEquals(2, journal.epochs().epoch());
+            assertEquals(2, journal.epochHistory().epoch());
         }
     }
 
@@ -207,7 +207,7 @@ class RewriterTest {
     void incompleteFileIsNotRolledBack() throws Exception {
         try (var recovery = recovery()) {
             recovery.recoverAtStartup((_, _) -> {});
-            journal.resetTo(1024, journal.epochs());
+            journal.resetTo(1024, journal.epochHistory());
 
             assertFalse(recovery.reloader().rollBackTo(512));
         }
@@ -362,7 +362,7 @@ class RewriterTest {
     }
 
     private long increments() {
-        return disk.list(config().appendDirectoryPath()).stream()
+        return disk.list(config().aofDirectoryPath()).stream()
                 .filter(name -> name.contains(".incr.") && !name.startsWith("temp-"))
                 .count();
     }

@@ -133,8 +133,8 @@ class TrackingTableTest {
         var evacuation = Objects.requireNonNull(slab.beginEvacuation(0.5, Long.MAX_VALUE));
         sparse.defragment(evacuation);
 
-        assertEquals(evacuation.regionCount(), evacuation.end());
-        slab.discardEmptyRegions();
+        assertEquals(evacuation.regionCount(), evacuation.endAndCountEmptiedRegions());
+        slab.returnEmptyRegionsToOs();
         assertTrue(slab.reservedBytes() < reservedBytes);
         for (int i = 0; i < keys.size(); i += 100) {
             assertTrue(sparse.remove(keys.get(i), ids));

@@ -24,9 +24,9 @@ class PendingTableTest {
             }
             try (var reader = new RdbReader(memory.address(), memory.byteSize());
                     var table = new PendingTable(reader)) {
-                assertTrue(table.readPendingEntries());
+                assertTrue(table.tryIndexPendingEntries());
                 for (int i = count; i > 0; i--) {
-                    assertFalse(table.isAllAssigned());
+                    assertFalse(table.hasConsumerForEveryEntry());
                     assertFalse(table.tryAssignToConsumer(new StreamId(2L * i + 1, 0)));
                     assertTrue(table.tryAssignToConsumer(new StreamId(2L * i, 0)));
                     assertEquals(3L * i, table.deliveredAtMs());
@@ -34,7 +34,7 @@ class PendingTableTest {
                     assertFalse(table.tryAssignToConsumer(new StreamId(2L * i, 0)));
                 }
                 assertFalse(table.tryAssignToConsumer(new StreamId(1, 0)));
-                assertTrue(table.isAllAssigned());
+                assertTrue(table.hasConsumerForEveryEntry());
                 assertTrue(reader.isAtEnd());
             }
         }

@@ -34,13 +34,13 @@ class ValueSizeTest {
                 },
                 size -> {
                     size.onProducer(longest);
-                    size.onProducerId(longest, StreamId.MAX);
+                    size.onIdempotencyId(longest, StreamId.MAX);
                 });
 
         for (var element : elements) {
             var size = new ValueSize(EncodingConfig.DEFAULT);
             element.accept(size);
-            assertTrue(size.elementBytesMax() >= 2L * longest.length());
+            assertTrue(size.largestElementBytes() >= 2L * longest.length());
         }
     }
 
@@ -58,7 +58,7 @@ class ValueSizeTest {
             long address = arena.allocate(payload.length).address();
             Memory.copy(payload, 0, address, payload.length);
             var size = new ValueSize(EncodingConfig.DEFAULT);
-            try (var reader = new RdbReader(address, payload.length - RdbFile.PAYLOAD_FOOTER_BYTES)) {
+            try (var reader = new RdbReader(address, payload.length - RdbFile.DUMP_FOOTER_BYTES)) {
                 assertTrue(reader.readValue(size));
             }
 

@@ -78,7 +78,7 @@ class HostileMasterTest {
                 withByte(frame(set), 6, 200),
                 withByte(frame(command("SELECT", "200") + set), 7, Frame.FLAG_TRANSACTION),
                 withByte(frame(command("SELECT", "999")), 7, Frame.FLAG_TRANSACTION),
-                withByte(frame("\7\1\0\0\0\0\0\0" + "x".repeat(2000)), 7, Frame.FLAG_EPOCH));
+                withByte(frame("\7\1\0\0\0\0\0\0" + "x".repeat(2000)), 7, Frame.FLAG_EPOCH_START));
     }
 
     private static ByteString withByte(ByteString frame, int index, int value) {

@@ -53,7 +53,7 @@ class ReplicaChainTest {
         bottom.awaitSync(middle);
         assertEquals("[1, 2]", bottom.call("MGET first second"));
         assertEquals(top.journal.end(), bottom.journal.end());
-        assertEquals(top.journal.epochs(), bottom.journal.epochs());
+        assertEquals(top.journal.epochHistory(), bottom.journal.epochHistory());
         assertEquals(
                 "[slave, 127.0.0.1, " + middlePort + ", connected, " + top.journal.end() + "]", bottom.call("ROLE"));
         assertEquals("1", top.call("WAIT 2 50"));
@@ -78,7 +78,7 @@ class ReplicaChainTest {
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET first"));
         assertEquals(1, middle.member.replicas().fullSyncs());
-        assertEquals(middle.journal.epochs(), bottom.journal.epochs());
+        assertEquals(middle.journal.epochHistory(), bottom.journal.epochHistory());
         assertEquals(middle.status().getPromisedEpoch(), bottom.status().getPromisedEpoch());
         assertEquals("1", middle.call("WAIT 1 0"));
     }

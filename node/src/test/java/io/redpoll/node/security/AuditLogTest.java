@@ -76,7 +76,7 @@ class AuditLogTest {
             for (int i = 0; i < 20_000; i++) {
                 log.logLogin(session, "u".repeat(500), /* isAdmitted= */ true);
             }
-            assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.BYTES_MAX);
+            assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.HEAP_BYTES_MAX);
         }
         assertTimeoutPreemptively(Duration.ofSeconds(10), log::close);
     }

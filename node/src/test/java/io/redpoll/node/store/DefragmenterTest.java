@@ -37,7 +37,7 @@ class DefragmenterTest {
     private final Slab slab = new Slab(1L << 32);
 
     private Defragmenter defragmenter(TestStore store) {
-        store.config.defrag(new DefragConfig(true, 1, 1, 1, 99, 99));
+        store.config.setDefragConfig(new DefragConfig(true, 1, 1, 1, 99, 99));
         return new Defragmenter(store.keyspace, slab, store.config, () -> {}, _ -> {});
     }
 
@@ -71,12 +71,12 @@ class DefragmenterTest {
                 store.delete(key(i));
             }
             store.access.releaseCachedBlocks();
-            store.config.maxmemoryBytes(slab.exactUsedBytes() + (4 << 20));
+            store.config.setMaxmemoryBytes(slab.exactUsedBytes() + (4 << 20));
             var defragmenter = defragmenter(store);
             defragmenter.wakeIfDue();
             assertFalse(store.keyspace.isOverEvictionLimit(), "without eviction, writes would fail");
 
-            store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+            store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU);
             defragmenter.wakeIfDue();
             assertTrue(store.keyspace.isOverEvictionLimit());
 
@@ -98,7 +98,7 @@ class DefragmenterTest {
                 store.delete("{a}" + i);
             }
             store.access.releaseCachedBlocks();
-            store.config.defrag(new DefragConfig(true, 1, 1, 1, 1, 1));
+            store.config.setDefragConfig(new DefragConfig(true, 1, 1, 1, 1, 1));
             var defragmenter = new Defragmenter(
                     store.keyspace, slab, store.config, () -> {}, _ -> LockSupport.parkNanos(1_000_000_000));
 

@@ -46,7 +46,7 @@ class EvictionTest {
             store.get(key(i));
         }
         store.access.beginCommand(0, store.nowMs);
-        store.config.maxmemoryBytes(store.slab.exactUsedBytes() * 7 / 8);
+        store.config.setMaxmemoryBytes(store.slab.exactUsedBytes() * 7 / 8);
     }
 
     /// Each [#fill()] has other keys. The same keys would have the same neighbours in the table, because the seed of
@@ -57,7 +57,7 @@ class EvictionTest {
 
     @Test
     void writeIsNotRefusedWhileASnapshotBegins() {
-        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+        store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         fill();
 
         store.keyspace.locks().lockAll();
@@ -72,11 +72,11 @@ class EvictionTest {
     @ValueSource(longs = {2_000_000, Long.MAX_VALUE})
     @Rotates
     void onlyVolatileKeyOfALargeSlotIsFound(long expiresAtMs) {
-        store.config.evictionPolicy(EvictionPolicy.VOLATILE_LRU);
+        store.config.setEvictionPolicy(EvictionPolicy.VOLATILE_LRU);
         for (int i = 0; i < 500_000; i++) {
             store.set("{t}" + i, "", Strings.NO_EXPIRY);
         }
-        store.config.maxmemoryBytes(1);
+        store.config.setMaxmemoryBytes(1);
 
         for (int i = 0; i < 100; i++) {
             store.set("{t}volatile" + i, "", expiresAtMs);
@@ -87,9 +87,9 @@ class EvictionTest {
 
     @Test
     void failureNamesTheSlotThatASlowCommandHolds() {
-        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+        store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         store.set("k", "v".repeat(100_000), Strings.NO_EXPIRY);
-        store.config.maxmemoryBytes(1);
+        store.config.setMaxmemoryBytes(1);
         int slot = Slice.of("k").slot();
         store.keyspace.locks().forLongCommands().lock(slot);
         try {
@@ -102,10 +102,10 @@ class EvictionTest {
 
     @Test
     void slotUnlockedAfterMaxmemoryIsLiftedKeepsItsKeys() {
-        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_RANDOM);
+        store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_RANDOM);
         fill();
         store.keyspace.exemptSlotsFromRemoval(slot -> {
-            store.config.maxmemoryBytes(0);
+            store.config.setMaxmemoryBytes(0);
             return false;
         });
 
@@ -124,7 +124,7 @@ class EvictionTest {
     @Test
     void nothingIsEvictedWithoutALimit() {
         fill();
-        store.config.maxmemoryBytes(0).evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+        store.config.setMaxmemoryBytes(0).setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         assertTrue(store.keyspace.evict(store.access));
         assertEquals(KEYS, store.keyspace.keyCount(0));
     }
@@ -139,7 +139,7 @@ class EvictionTest {
             store.set("key", "expires", 2_000_000);
             store.set("key", "stays", Strings.NO_EXPIRY);
         }
-        store.config.maxmemoryBytes(1).evictionPolicy(EvictionPolicy.VOLATILE_LRU);
+        store.config.setMaxmemoryBytes(1).setEvictionPolicy(EvictionPolicy.VOLATILE_LRU);
 
         for (int i = 0; i < 500; i++) {
             assertFalse(store.keyspace.evict(store.access));
@@ -158,7 +158,7 @@ class EvictionTest {
     @EnumSource(value = EvictionPolicy.class, mode = EnumSource.Mode.EXCLUDE, names = "NOEVICTION")
     void memoryComesBelowTheLimit(EvictionPolicy policy) {
         fill();
-        store.config.evictionPolicy(policy);
+        store.config.setEvictionPolicy(policy);
         assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
         assertFalse(store.keyspace.evictionLimit().isExceededByExactCount());
         long left = store.keyspace.keyCount(0);
@@ -171,7 +171,7 @@ class EvictionTest {
     @Test
     void evictionForOneCommandHasATimeLimit() {
         fill();
-        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU).evictionTenacity(0);
+        store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU).setEvictionTenacity(0);
         int commands = 0;
         while (store.keyspace.evictionLimit().isExceededByExactCount()) {
             long before = store.keyspace.keyCount(0);
@@ -193,7 +193,7 @@ class EvictionTest {
         long inUse = 0;
         for (int round = 0; round < 9; round++) {
             fill();
-            store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+            store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRU);
             assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
             gone += KEYS - store.keyspace.keyCount(0);
             inUse += KEYS / 2 - lower();
@@ -235,7 +235,7 @@ class EvictionTest {
     @Test
     void keysThatExpireSoonestAreEvictedFirst() {
         fill();
-        store.config.evictionPolicy(EvictionPolicy.VOLATILE_TTL);
+        store.config.setEvictionPolicy(EvictionPolicy.VOLATILE_TTL);
         assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
         long last = 0;
         for (int i = KEYS - 1000; i < KEYS; i++) {
@@ -248,7 +248,7 @@ class EvictionTest {
     void volatilePolicyGivesUpWithoutVolatileKeys() {
         store.set("a", "1");
         store.set("b", "1", 2_000_000);
-        store.config.maxmemoryBytes(1).evictionPolicy(EvictionPolicy.VOLATILE_LRU);
+        store.config.setMaxmemoryBytes(1).setEvictionPolicy(EvictionPolicy.VOLATILE_LRU);
         long before = store.slab.exactUsedBytes();
         store.access.beginCommand(0, store.nowMs);
         while (store.slab.usedBytes() == 0) {

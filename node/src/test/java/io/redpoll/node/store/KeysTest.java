@@ -109,7 +109,7 @@ class KeysTest {
         store.set("k", "v");
         store.nowMs -= 3_600_000;
         assertEquals(0, (long) store.with("k", keys::idleSeconds));
-        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
+        store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LFU);
         store.set("l", "v");
         store.nowMs -= 3_600_000;
         assertEquals(5, (long) store.with("l", keys::lfuCounter));
@@ -117,7 +117,7 @@ class KeysTest {
 
     @Test
     void readsDoNotTouchKeysIfThePolicyCountsOnlyWrites() {
-        store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRM);
+        store.config.setEvictionPolicy(EvictionPolicy.ALLKEYS_LRM);
         store.set("k", "v");
         store.nowMs += 5000;
         store.access.setReadCommand(true);

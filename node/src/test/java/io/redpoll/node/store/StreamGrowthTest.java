@@ -104,7 +104,7 @@ class StreamGrowthTest {
 
     private EncodingConfig limits(int bytesMax, int entriesMax) {
         store.limits("stream-node-max-bytes", bytesMax, "stream-node-max-entries", entriesMax);
-        return store.config.encodings();
+        return store.config.encodingLimits();
     }
 
     private double growth(List<Run> runs, EncodingConfig limits) {
@@ -121,7 +121,7 @@ class StreamGrowthTest {
         for (int at = 0; at < runs.size(); at++) {
             var run = runs.get(at);
             for (int i = 1; i <= run.entries; i++) {
-                store.config.encodings(i == 1 && run.beginsChunk ? limitsAtBeginning : limits);
+                store.config.setEncodingLimits(i == 1 && run.beginsChunk ? limitsAtBeginning : limits);
                 append(key, new StreamId(at, i), run);
             }
             for (int earlier = 0; earlier <= at; earlier++) {

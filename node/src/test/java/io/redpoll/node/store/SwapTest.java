@@ -132,10 +132,10 @@ class SwapTest {
 
     private static void refillSparseRegions() {
         var slab = new Slab();
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         allocateRegions(cache).forEach(Runnable::run);
         cache.releaseCachedBlocks();
-        slab.discardFreePages();
+        slab.returnFreePagesToOs();
         while (Swap.PROCESS.swappedBytes() == 0) {
             Memory.fill(cache.allocate(REGION_BYTES), REGION_BYTES, (byte) 1);
         }
@@ -170,7 +170,7 @@ class SwapTest {
                 var reader = Objects.requireNonNull(journal.openReader(0))) {
             journal.append(0, 0, 0, record.memoryAddress(), LIMIT_BYTES);
 
-            assertTrue(reader.poll(1));
+            assertTrue(reader.pollFrames(1));
             for (long at = 0; at < LIMIT_BYTES; at += Long.BYTES) {
                 assertEquals(at, Memory.getLong(Frame.payloadAddress(reader.polledAddress()) + at));
             }

@@ -52,7 +52,7 @@ final class TestStore implements AutoCloseable {
             words.add(directives[i + 1].toString());
         }
         try {
-            config.encodings(EncodingConfig.of(NodeDirectives.read(words)));
+            config.setEncodingLimits(EncodingConfig.of(NodeDirectives.read(words)));
         } catch (ConfigFileException e) {
             throw new IllegalArgumentException(e.fullReport(), e);
         }

@@ -170,13 +170,13 @@ class ValueTypeTest {
         create(sample, "key");
         var dump = node.dump("key");
         Arrays.fill(dump, dump.length - Long.BYTES, dump.length, (byte) 0);
-        int contentBytes = dump.length - RdbFile.PAYLOAD_FOOTER_BYTES;
+        int contentBytes = dump.length - RdbFile.DUMP_FOOTER_BYTES;
         var random = new SplittableRandom(Seed.get());
 
         for (int i = 0; i < DAMAGED_PAYLOADS; i++) {
             int at = random.nextInt(i % 2 == 0 ? contentBytes : Math.min(contentBytes, HEADER_BYTES));
-            var truncated = Arrays.copyOf(dump, at + RdbFile.PAYLOAD_FOOTER_BYTES);
-            System.arraycopy(dump, contentBytes, truncated, at, RdbFile.PAYLOAD_FOOTER_BYTES);
+            var truncated = Arrays.copyOf(dump, at + RdbFile.DUMP_FOOTER_BYTES);
+            System.arraycopy(dump, contentBytes, truncated, at, RdbFile.DUMP_FOOTER_BYTES);
             node.expect(BAD_DATA, "RESTORE", "damaged", 0, truncated);
 
             var changed = dump.clone();

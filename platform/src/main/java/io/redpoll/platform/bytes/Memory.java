@@ -59,7 +59,7 @@ public final class Memory {
     private static boolean checkIsAllocated(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
-            activeChecker.requireLive(address, length);
+            activeChecker.requireAllocated(address, length);
         }
         return true;
     }

@@ -8,7 +8,7 @@ public interface MemoryChecker {
     /// Returns normally if the range lies in one live allocation, or in memory that was never reported.
     ///
     /// @throws AssertionError if it does not
-    void requireLive(long address, long length);
+    void requireAllocated(long address, long length);
 
     /// Called when a block was allocated.
     void onAllocated(long address, long length);

@@ -57,10 +57,10 @@ public final class LocalSettings {
     LocalSettings(ConfigLines lines, SentinelDirectives directives, SentinelRewrite configRewrite)
             throws ConfigFileException {
         var own = lines.lines().stream()
-                .filter(line ->
-                        line.name().equals("sentinel") && !line.arguments().isEmpty())
+                .filter(line -> line.directiveName().equals("sentinel")
+                        && !line.arguments().isEmpty())
                 .map(line -> new ConfigLines.Line(line.location(), line.text(), line.arguments()))
-                .filter(line -> isLocalDirective(line.name()))
+                .filter(line -> isLocalDirective(line.directiveName()))
                 .toList();
         this.currentValues = Config.of(new ConfigLines(null, own), DECLARED_SETTINGS);
         this.directives = directives;
@@ -116,7 +116,7 @@ public final class LocalSettings {
         }
         try {
             (name.equals(LOGLEVEL) ? directives.config() : currentValues)
-                    .set(List.of(new Config.Assignment(name, value)));
+                    .applyConfigSet(List.of(new Config.Assignment(name, value)));
             return true;
         } catch (ConfigException invalid) {
             return false;

@@ -40,7 +40,7 @@ public final class SentinelFile {
         for (var line : lines.lines()) {
             try {
                 // Without arguments, it is the option of `redis-server --sentinel`.
-                if (line.name().equals("sentinel") && !line.arguments().isEmpty()) {
+                if (line.directiveName().equals("sentinel") && !line.arguments().isEmpty()) {
                     readSentinelLine(line.arguments(), local);
                 }
             } catch (ConfigException wrong) {

@@ -119,7 +119,7 @@ public final class SentinelRewrite {
     private long writeCallsCoveredByLastRewrite;
 
     SentinelRewrite(ConfigLines lines) {
-        path = lines.file();
+        path = lines.mainFile();
         for (var line : lines.lines()) {
             var words = line.words();
             var key = keyOf(words);

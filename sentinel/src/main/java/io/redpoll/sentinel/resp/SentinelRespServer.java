@@ -125,7 +125,7 @@ public final class SentinelRespServer implements AutoCloseable {
                         config::mainPort,
                         this::listenerInfoLines,
                         config.process().supervisionMode(),
-                        directives.file()),
+                        directives.configFile()),
                 new ClientsSection(sessions, limits, null, null),
                 new StatsSection(new Counters(), sessions, accounts.aclLog(), pubSubChannels),
                 new CpuSection(),
@@ -174,7 +174,7 @@ public final class SentinelRespServer implements AutoCloseable {
         var directives = config.directives().config();
         CommandTable commands;
         try {
-            commands = CommandTable.of(families, RenamedCommands.of(directives).newNames());
+            commands = CommandTable.of(families, RenamedCommands.of(directives).newNameByOriginalName());
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

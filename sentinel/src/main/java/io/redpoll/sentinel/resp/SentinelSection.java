@@ -27,22 +27,22 @@ final class SentinelSection implements InfoSection {
     public void write(InfoLines to) {
         var state = plane.group().state();
         var pending = scripts.pendingScripts();
-        to.line("sentinel_masters", state.shards().size())
-                .line("sentinel_tilt", 0)
-                .line("sentinel_tilt_since_seconds", -1)
-                .line(
+        to.addField("sentinel_masters", state.shards().size())
+                .addField("sentinel_tilt", 0)
+                .addField("sentinel_tilt_since_seconds", -1)
+                .addField(
                         "sentinel_running_scripts",
                         pending.stream().filter(ScriptQueue.Pending::isRunning).count())
-                .line("sentinel_scripts_queue_length", pending.size())
-                .line("sentinel_simulate_failure_flags", 0)
-                .line(
+                .addField("sentinel_scripts_queue_length", pending.size())
+                .addField("sentinel_simulate_failure_flags", 0)
+                .addField(
                         "sentinel_group_leader",
                         plane.group().leaderAddress().map(Object::toString).orElse(""))
-                .line("sentinel_group_term", plane.group().term())
-                .line("cluster_map_version", state.map().getVersion());
+                .addField("sentinel_group_term", plane.group().term())
+                .addField("cluster_map_version", state.map().getVersion());
         int number = 0;
         for (var shard : state.shards()) {
-            to.line("master" + number, masterLine(shard, state.sentinels().size()));
+            to.addField("master" + number, masterLine(shard, state.sentinels().size()));
             number++;
         }
     }

@@ -266,7 +266,7 @@ final class CommandStream implements Runnable {
         if (isEnded) {
             dropQueuedCommands();
         } else {
-            journalReader.wake();
+            journalReader.wakeIfAwaitingAppend();
         }
     }
 
@@ -346,7 +346,7 @@ final class CommandStream implements Runnable {
     }
 
     private boolean readJournal() {
-        boolean found = journalReader.poll(BATCH_BYTES);
+        boolean found = journalReader.pollFrames(BATCH_BYTES);
         if (journalReader.polledBytes() < LARGE_RECORD_BYTES) {
             appendJournalRecords();
             return found;
@@ -511,7 +511,7 @@ final class CommandStream implements Runnable {
             joiningReplicas.forEach(each -> left.add(each.replica));
         }
         left.forEach(replica -> replica.disconnect(reason));
-        journalReader.wake();
+        journalReader.wakeIfAwaitingAppend();
     }
 
     private synchronized void close() {

@@ -132,7 +132,7 @@ final class PsyncLink implements MasterLink {
         this.position = position;
         this.replicationId = position.replicationId();
         this.hasMasterData = position.isKnown();
-        this.epoch = data.journal().epochs().epoch();
+        this.epoch = data.journal().epochHistory().epoch();
         this.applier = redisMasters.applier();
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
         this.lastHeardAtNs = data.monotonicClock().nowNs();
@@ -179,7 +179,7 @@ final class PsyncLink implements MasterLink {
                 try {
                     connectAndReplicate();
                 } catch (SocketTimeoutException e) {
-                    warnOnce("no data from it for " + redisMasters.config().timeoutSeconds() + " s");
+                    warnOnce("no data from it for " + redisMasters.config().replicationTimeoutSeconds() + " s");
                 } catch (IOException e) {
                     warnOnce(ErrorText.of(e));
                 } catch (RuntimeException e) {
@@ -232,7 +232,8 @@ final class PsyncLink implements MasterLink {
     /// Connects and replicates until the connection fails, so it always ends with an exception.
     private void connectAndReplicate() throws IOException, InterruptedException {
         var config = redisMasters.config();
-        int timeoutMs = (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.timeoutSeconds()));
+        int timeoutMs =
+                (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.replicationTimeoutSeconds()));
         retryDelayMs = Math.min(RETRY_MS_MAX, retryDelayMs * 2);
         var plainSocket = new OutgoingSocket();
         socket = plainSocket;

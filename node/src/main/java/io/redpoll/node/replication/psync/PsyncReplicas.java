@@ -249,12 +249,12 @@ public final class PsyncReplicas implements AutoCloseable {
     }
 
     private void disconnectIfSlowOrSilent(PsyncReplica replica) {
-        var limit = config.get().outputLimit();
+        var limit = config.get().replicaOutputLimit();
         long behind = replica.lagBytes();
-        if ((limit.hardBytes() > 0 && behind > limit.hardBytes())
-                || replica.isOverSoftLimit(behind, limit.softBytes(), limit.softSeconds())) {
+        if ((limit.hardLimitBytes() > 0 && behind > limit.hardLimitBytes())
+                || replica.isOverSoftLimit(behind, limit.softLimitBytes(), limit.softLimitSeconds())) {
             replica.disconnect("it is %d bytes behind, too much by client-output-buffer-limit".formatted(behind));
-        } else if (replica.isSilentFor(config.get().timeoutSeconds())) {
+        } else if (replica.isSilentFor(config.get().replicationTimeoutSeconds())) {
             replica.disconnect("it does not respond");
         }
     }

@@ -98,7 +98,7 @@ public final class RedisMasters implements AutoCloseable {
     public synchronized PsyncLink createLink(Master master, boolean caughtUp, DataLossPolicy dataLoss) {
         var journal = data.journal();
         boolean isUnchanged = journal.end() == journalEndAtLinkStop
-                && journal.epochs().equals(epochsAtLinkStop)
+                && journal.epochHistory().equals(epochsAtLinkStop)
                 && !data.recovery().missingWrites().hasAny();
         return new PsyncLink(
                 this, replacement, master, caughtUp, isUnchanged ? positionAtLinkStop : RedisPosition.NONE, dataLoss);
@@ -133,7 +133,7 @@ public final class RedisMasters implements AutoCloseable {
     /// Called when a link has ended at this position.
     synchronized void onLinkStopped(RedisPosition last) {
         positionAtLinkStop = last;
-        epochsAtLinkStop = data.journal().epochs();
+        epochsAtLinkStop = data.journal().epochHistory();
         journalEndAtLinkStop = data.journal().end();
         replicas.disconnectAll("the master of this node changes");
     }
@@ -165,7 +165,9 @@ public final class RedisMasters implements AutoCloseable {
 
     /// A new epoch number, higher than any that this node has promised or has in its journal.
     long nextEpoch() {
-        return 1 + Math.max(identity.promisedEpoch(), data.journal().epochs().epoch());
+        return 1
+                + Math.max(
+                        identity.promisedEpoch(), data.journal().epochHistory().epoch());
     }
 
     /// Begins an epoch in which this node writes its own journal. A monitored replica takes a new shard id, so that

@@ -96,7 +96,7 @@ public final class DataLossPolicy {
         long keys = data.keyCount();
         var position = data.journalPosition();
         boolean isCopyOfRedis =
-                MasterCheck.lastEpochCoordinator(data.journal().epochs()).endsWith(EpochTables.FROM_REDIS_SUFFIX);
+                MasterCheck.lastEpochCoordinator(data.journal().epochHistory()).endsWith(EpochTables.FROM_REDIS_SUFFIX);
         if (keys == 0 || isCopyOfRedis || position.equals(lastBackupPosition)) {
             return false;
         }

@@ -24,7 +24,7 @@ public record LocalData(
 
     /// See [EpochTables#endOfWrites].
     public Position endOfWrites() {
-        return EpochTables.endOfWrites(journal().epochs(), journal().end());
+        return EpochTables.endOfWrites(journal().epochHistory(), journal().end());
     }
 
     public long keyCount() {

@@ -146,7 +146,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         Frame.requireWholeFrames(address, length);
         try {
             for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
-                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
+                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
                     recordCheck.check(frame);
                 }
             }
@@ -163,7 +163,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                 applier.deferInvalidations();
             }
             for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
-                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
+                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
                     applier.applyRecord(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
@@ -206,7 +206,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public void awaitAofCatchUp() {
-        while (data.journal().file().isCongested() && !isCancelled && !isDiskFull()) {
+        while (data.journal().file().isLaggingTooFar() && !isCancelled && !isDiskFull()) {
             data.monotonicClock().parkNs(this, DISK_CONGESTION_POLL_NS);
         }
     }

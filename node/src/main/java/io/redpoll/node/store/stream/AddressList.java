@@ -79,11 +79,11 @@ final class AddressList {
     /// Moves a list without its pages and blocks, if it is in a region that is being emptied.
     static long defrag(BlockMover mover, long list) {
         if (!isPaged(list)) {
-            return list == 0 ? 0 : mover.moveIfNeeded(list, bytes(list));
+            return list == 0 ? 0 : mover.moveIfEvacuating(list, bytes(list));
         }
         Memory.putLong(list + PAGES_OFFSET, defrag(mover, pages(list)));
         Memory.putLong(list + PAGE_STARTS_OFFSET, defrag(mover, pageStartIndexes(list)));
-        return mover.moveIfNeeded(list, PAGED_HEADER_BYTES);
+        return mover.moveIfEvacuating(list, PAGED_HEADER_BYTES);
     }
 
     /// Like [#defrag(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
@@ -92,7 +92,7 @@ final class AddressList {
             int page = pageOf(list, index);
             setPage(list, page, defrag(mover, page(list, page)));
         }
-        long moved = mover.moveIfNeeded(at(list, index), blockBytes);
+        long moved = mover.moveIfEvacuating(at(list, index), blockBytes);
         Memory.putLong(cellAddress(list, index), moved);
         return moved;
     }
@@ -100,9 +100,10 @@ final class AddressList {
     /// The size of a list, without its blocks.
     static long bytes(long list) {
         if (!isPaged(list)) {
-            return list == 0 ? 0 : SizeClass.roundUp(arrayBytes(capacity(list)));
+            return list == 0 ? 0 : SizeClass.roundUpToBlockBytes(arrayBytes(capacity(list)));
         }
-        long bytes = SizeClass.roundUp(PAGED_HEADER_BYTES) + bytes(pages(list)) + bytes(pageStartIndexes(list));
+        long bytes =
+                SizeClass.roundUpToBlockBytes(PAGED_HEADER_BYTES) + bytes(pages(list)) + bytes(pageStartIndexes(list));
         for (int page = 0; page < count(pages(list)); page++) {
             bytes += bytes(page(list, page));
         }

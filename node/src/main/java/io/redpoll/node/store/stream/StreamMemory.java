@@ -40,7 +40,7 @@ public final class StreamMemory {
             bytes += CountedTree.allocatedBytes(chunks);
             var cursor = new TreeCursor();
             for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
-                bytes += SizeClass.roundUp(StreamChunk.blockBytes(cursor.item()));
+                bytes += SizeClass.roundUpToBlockBytes(StreamChunk.blockBytes(cursor.item()));
             }
         }
         long groups = StreamRoot.groupList(root);
@@ -53,12 +53,12 @@ public final class StreamMemory {
     private static long bytesOfGroup(long group) {
         long pending = pendingTreeRoot(group);
         long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
-        long bytes = SizeClass.roundUp(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
+        long bytes = SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
         bytes += CountedTree.allocatedBytes(pending)
-                + CountedTree.count(pending) * SizeClass.roundUp(PendingEntries.RECORD_BYTES);
+                + CountedTree.count(pending) * SizeClass.roundUpToBlockBytes(PendingEntries.RECORD_BYTES);
         for (int i = 0; i < AddressList.count(consumers); i++) {
             long consumer = AddressList.at(consumers, i);
-            bytes += SizeClass.roundUp(NamedBlocks.bytes(consumer))
+            bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(consumer))
                     + CountedTree.allocatedBytes(Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
         }
         return bytes;

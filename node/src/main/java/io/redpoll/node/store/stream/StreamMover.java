@@ -46,9 +46,9 @@ public final class StreamMover {
 
     /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, and returns whether there may be more.
     public boolean moveNextBlocks(long root) {
-        long end = mover.checkedCount() + BlockMover.BLOCKS_PER_STEP;
+        long end = mover.checkedBlockCount() + BlockMover.BLOCKS_PER_STEP;
         while (groupIndex < AddressList.count(StreamRoot.groupList(root))) {
-            if (mover.checkedCount() >= end) {
+            if (mover.checkedBlockCount() >= end) {
                 return true;
             }
             if (groupIndex == BEFORE_FIRST) {
@@ -76,7 +76,9 @@ public final class StreamMover {
                 resumeRank < tree.rankAfterDefragmentedLeaf();
                 resumeRank++, cursor.next()) {
             replaceItemAtCursor(
-                    chunks, cursor.item(), mover.moveIfNeeded(cursor.item(), StreamChunk.blockBytes(cursor.item())));
+                    chunks,
+                    cursor.item(),
+                    mover.moveIfEvacuating(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
 
@@ -127,7 +129,7 @@ public final class StreamMover {
                 resumeRank < tree.rankAfterDefragmentedLeaf();
                 resumeRank++, cursor.next()) {
             long record = cursor.item();
-            long moved = mover.moveIfNeeded(record, PendingEntries.RECORD_BYTES);
+            long moved = mover.moveIfEvacuating(record, PendingEntries.RECORD_BYTES);
             replaceItemAtCursor(consumerPendingRoot, record, moved);
             replaceItemAtCursor(groupPendingRoot, record, moved);
         }
@@ -135,7 +137,7 @@ public final class StreamMover {
 
     /// Returns whether there may be more after the mover has seen `seenBlocksMax` blocks.
     private boolean moveProducers(long root, long seenBlocksMax) {
-        long block = mover.moveIfNeeded(StreamRoot.producersBlock(root), StreamProducers.BLOCK_BYTES);
+        long block = mover.moveIfEvacuating(StreamRoot.producersBlock(root), StreamProducers.BLOCK_BYTES);
         StreamRoot.setProducersBlock(root, block);
         long list = AddressList.defrag(mover, Memory.getLong(block + StreamProducers.PRODUCER_LIST_OFFSET));
         Memory.putLong(block + StreamProducers.PRODUCER_LIST_OFFSET, list);
@@ -144,7 +146,7 @@ public final class StreamMover {
                 producerIndex++;
                 resumeRank = 0;
             }
-            if (mover.checkedCount() >= seenBlocksMax) {
+            if (mover.checkedBlockCount() >= seenBlocksMax) {
                 return true;
             }
         }

@@ -138,15 +138,15 @@ public final class StreamProducers {
             return 0;
         }
         long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
-        long bytes = SizeClass.roundUp(BLOCK_BYTES) + AddressList.bytes(list);
+        long bytes = SizeClass.roundUpToBlockBytes(BLOCK_BYTES) + AddressList.bytes(list);
         for (int i = 0; i < AddressList.count(list); i++) {
             long producer = AddressList.at(list, i);
             long ids = idsByName(producer);
-            bytes += SizeClass.roundUp(NamedBlocks.bytes(producer))
+            bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(producer))
                     + AddressList.bytes(ids)
                     + CountedTree.allocatedBytes(idsByEntry(producer));
             for (int k = 0; k < AddressList.count(ids); k++) {
-                bytes += SizeClass.roundUp(NamedBlocks.bytes(AddressList.at(ids, k)));
+                bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(AddressList.at(ids, k)));
             }
         }
         return bytes;

@@ -132,7 +132,7 @@ public class CountedTree {
     ///
     /// @return the new root; [#rankAfterDefragmentedLeaf()] then returns the first rank of the next leaf
     public long defragmentPathToRank(BlockMover mover, long root, long rank) {
-        long top = mover.moveIfNeeded(root, TreeNode.allocatedBytes(root));
+        long top = mover.moveIfEvacuating(root, TreeNode.allocatedBytes(root));
         long node = top;
         long left = rank;
         while (TreeNode.level(node) > 0) {

@@ -44,7 +44,7 @@ final class TreeNode {
     /// The capacity of a root leaf with `count` entries, rounded up to fill a block of memory.
     static int rootLeafCapacityFor(int count, int keyBytes) {
         int entryBytes = entryBytes(0, keyBytes);
-        long bytes = SizeClass.roundUp(HEADER_BYTES + (long) count * entryBytes);
+        long bytes = SizeClass.roundUpToBlockBytes(HEADER_BYTES + (long) count * entryBytes);
         return (int) Math.min((bytes - HEADER_BYTES) / entryBytes, capacityMax(0, keyBytes));
     }
 
@@ -105,7 +105,7 @@ final class TreeNode {
     /// Moves an inner node's child to another block, and returns its new address.
     static long relocateChild(BlockMover mover, long node, int index) {
         long child = child(node, index);
-        long moved = mover.moveIfNeeded(child, allocatedBytes(child));
+        long moved = mover.moveIfEvacuating(child, allocatedBytes(child));
         if (moved != child) {
             Memory.putLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES, moved);
             if (next(moved) != 0) {

@@ -19,7 +19,7 @@ class AddressListTest {
     void listBehavesLikeAJavaListAndLeaksNothing(int fromPercent, int toPercent) {
         var random = new SplittableRandom(Seed.get());
         var slab = new Slab(1L << 33);
-        var cache = slab.openCache();
+        var cache = slab.openThreadCache();
         var model = new ArrayList<Long>();
         long list = 0;
         for (boolean grows : new boolean[] {true, false}) {

@@ -36,7 +36,7 @@ class CountedTreeTest {
     /// A tree and its expected content.
     private static final class Pair {
         final boolean isShort;
-        final SlabCache cache = SLAB.openCache();
+        final SlabCache cache = SLAB.openThreadCache();
         final CountedTree tree;
         final TreeCursor cursor = new TreeCursor();
         final TreeMap<Entry, Entry> model;
@@ -220,7 +220,7 @@ class CountedTreeTest {
     void randomInsertsFillTwoThirdsOfEachBlock() throws Exception {
         var random = new SplittableRandom(Seed.get());
         Leaks.none(SLAB, () -> {
-            var cache = SLAB.openCache();
+            var cache = SLAB.openThreadCache();
             var tree = new CountedTree(cache, 8);
             long root = 0;
             for (int i = 0; i < 100_000; i++) {
@@ -235,7 +235,7 @@ class CountedTreeTest {
     @Test
     void treeWithFewEntriesUsesASmallBlock() throws Exception {
         Leaks.none(SLAB, () -> {
-            var cache = SLAB.openCache();
+            var cache = SLAB.openThreadCache();
             var tree = new CountedTree(cache, 16);
             long root = tree.insert(0, 1, 1, 1);
             assertEquals(48, CountedTree.allocatedBytes(root));
@@ -254,7 +254,7 @@ class CountedTreeTest {
     void removingEntriesFreesTheirMemory(int round) throws Exception {
         var random = new SplittableRandom(Seed.of(round));
         Leaks.none(SLAB, () -> {
-            var cache = SLAB.openCache();
+            var cache = SLAB.openThreadCache();
             var tree = new CountedTree(cache, 8);
             long root = 0;
             for (int i = 0; i < 50_000; i++) {
