@@ -206,7 +206,7 @@ final class Execution implements KeyChangeListener {
         } finally {
             isReplyLost = session.replyLimit().endReply(replyStart);
             if (call.count() > LoopLimits.ARGUMENTS_MAX) {
-                access.releaseSourceArrays();
+                access.shrinkSourceKeyArrays();
             }
         }
         hasHandlerRun = true; // even if the commands that it ran were refused

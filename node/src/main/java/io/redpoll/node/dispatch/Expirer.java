@@ -135,7 +135,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private void sleepUntilNextExpiry() {
         long leftMs = SLEEP_MS_MAX;
         if (isActiveExpiryOn && mayRemoveKeys()) {
-            leftMs = Math.min(leftMs, keyspace.nextExpiryMs(this::wake) - clock.nowMs());
+            leftMs = Math.min(leftMs, keyspace.armAlarmForNextExpiry(this::wake) - clock.nowMs());
         }
         if (leftMs > 0 && !isClosed) {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(leftMs));

@@ -188,7 +188,7 @@ public final class BitmapCommands implements Family {
         if (operation == BitOperation.NOT && sources != 1) {
             throw CommandException.error("BITOP NOT must be called with a single source key.");
         }
-        if (sources < operation.sourcesMin()) {
+        if (sources < operation.sourceKeyCountMin()) {
             throw CommandException.error("BITOP " + operation + " must be called with at least two source keys.");
         }
         var bitmaps = call.bitmaps();

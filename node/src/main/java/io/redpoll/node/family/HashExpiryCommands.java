@@ -338,10 +338,10 @@ public final class HashExpiryCommands implements Family {
             throw CommandException.NEGATIVE_EXPIRE;
         }
         long at = ExpiryParser.toUnixMs(call, amount, form);
-        if (at > Hashes.EXPIRY_MAX_MS && !call.cannotBeRefused()) {
+        if (at > Hashes.FIELD_EXPIRY_MS_MAX && !call.cannotBeRefused()) {
             throw CommandException.invalidExpire(call.command().name);
         }
-        return Math.min(at, Hashes.EXPIRY_MAX_MS); // Valkey allows later times than Redis
+        return Math.min(at, Hashes.FIELD_EXPIRY_MS_MAX); // Valkey allows later times than Redis
     }
 
     /// The fields that a call changed, as they are journalled.

@@ -92,7 +92,7 @@ public final class StreamCommands implements Family {
             stream.createEmptyStream();
         }
         stream.append(id, call::at, idAt + 1, pairs);
-        long trimmedCount = options.hasTrimStrategy() ? stream.trim(options.toStreamTrim(stream.chunkLimits())) : 0;
+        long trimmedCount = options.hasTrimStrategy() ? stream.trim(options.toStreamTrim(stream.encodingLimits())) : 0;
         stream.finishChanges(Event.XADD);
         if (trimmedCount > 0) {
             stream.reportEvent(Event.XTRIM);
@@ -179,7 +179,7 @@ public final class StreamCommands implements Family {
         if (stream.openForWrite(call.at(1))) {
             options.expectTrimWork(call);
         }
-        long trimmedCount = stream.trim(options.toStreamTrim(stream.chunkLimits()));
+        long trimmedCount = stream.trim(options.toStreamTrim(stream.encodingLimits()));
         stream.finishChanges(Event.XTRIM);
         if (trimmedCount > 0 && options.isApproximate()) {
             var record = call.journalAs(2 + options.journalArgumentCount());
@@ -259,7 +259,7 @@ public final class StreamCommands implements Family {
             return;
         }
         var ids = parseIds(call, 2, call.count());
-        call.expectWork(ids.length * stream.lookupSteps());
+        call.expectWork(ids.length * stream.workStepsPerLookup());
         int deleted = 0;
         for (var id : ids) {
             if (stream.deleteEntry(id)) {
@@ -294,7 +294,7 @@ public final class StreamCommands implements Family {
         if (exists && asked.referencePolicy != References.KEEP) {
             StreamTrimOptions.expectLookupWork(call, asked.ids.length);
         } else if (exists) {
-            call.expectWork(asked.ids.length * stream.lookupSteps());
+            call.expectWork(asked.ids.length * stream.workStepsPerLookup());
         }
         call.reply().array(asked.ids.length);
         for (var id : asked.ids) {

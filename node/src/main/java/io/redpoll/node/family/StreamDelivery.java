@@ -238,7 +238,7 @@ final class StreamDelivery {
             var entry = stream.entries(pending.id(), pending.id());
             if (entry.next()) {
                 StreamIds.replyEntry(reply, entry);
-                stream.groups().deliverAgain(group, pending, nowMs);
+                stream.groups().recordRedelivery(group, pending, nowMs);
                 journalClaim(pending.idText(), nowMs, pending.deliveryCount());
             } else {
                 reply.array(2);

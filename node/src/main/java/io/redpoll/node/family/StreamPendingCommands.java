@@ -143,7 +143,7 @@ public final class StreamPendingCommands implements Family {
             throw noKeyOrGroupError(call);
         }
         var asked = new Claim(call, stream.nowMs());
-        call.expectWork(asked.ids.length * stream.replySteps());
+        call.expectWork(asked.ids.length * stream.workStepsPerEntryReply());
         StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserveForClaims(asked.ids.length + 2L); // also for the consumer and its record
@@ -161,7 +161,7 @@ public final class StreamPendingCommands implements Family {
         int shown = 0;
         for (int i = 0; i < asked.ids.length; i++) {
             var id = asked.ids[i];
-            if (!(i == 0 ? stream.hasEntry(id) : stream.hasEntryAfterLookup(id))) {
+            if (!(i == 0 ? stream.hasEntry(id) : stream.seekToEntry(id))) {
                 removeIfPending(stream, group, delivery, id);
             } else if (tryClaimEntry(call, stream, group, delivery, asked, id)) {
                 shown++;
@@ -357,8 +357,8 @@ public final class StreamPendingCommands implements Family {
         if (group == null) {
             throw noKeyOrGroupError(call);
         }
-        call.expectWork(
-                (StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps()) * Math.min(count, group.pendingCount()));
+        call.expectWork((StreamDelivery.STEPS_PER_DELIVERY + stream.workStepsPerEntryReply())
+                * Math.min(count, group.pendingCount()));
         StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserveForClaims(Math.min(count, group.pendingCount()));

@@ -173,13 +173,13 @@ public final class StreamReadCommands implements Family {
         private long estimateLookupSteps(Call call, @Nullable StreamId id) {
             var stream = call.streams();
             if (!stream.exists()
-                    || stream.lookupSteps() == 0
+                    || stream.workStepsPerLookup() == 0
                     || stream.content().length() == 0) {
                 return 0;
             }
             var group = id == null ? stream.content().findGroup(call.at(groupNameIndex)) : null;
             var from = group == null ? id : group.lastDeliveredId();
-            return from != null && from.isBefore(stream.content().lastId()) ? stream.lookupSteps() : 0;
+            return from != null && from.isBefore(stream.content().lastId()) ? stream.workStepsPerLookup() : 0;
         }
 
         /// Only new entries become pending. A consumer can still read and acknowledge its earlier ones.
@@ -318,7 +318,7 @@ public final class StreamReadCommands implements Family {
                 }
                 steps += estimateLookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
-                long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps();
+                long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.workStepsPerEntryReply();
                 if (wanted <= Call.EVENT_LOOP_WORK_MAX / entrySteps / streamCount && !hasClaimOption()) {
                     continue;
                 }
@@ -328,7 +328,7 @@ public final class StreamReadCommands implements Family {
                 }
                 if (hasClaimOption()) {
                     call.expectWork(group.pendingCount() / PENDING_ENTRIES_PER_STEP
-                            + group.pendingCount() * stream.lookupSteps());
+                            + group.pendingCount() * stream.workStepsPerLookup());
                 }
                 if (afterIds[i] == null && hasClaimOption() && IdleEntries.hasIdleEntry(stream, group, minIdleMs)) {
                     steps += group.pendingCount() / PENDING_ENTRIES_PER_STEP

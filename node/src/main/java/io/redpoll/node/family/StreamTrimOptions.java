@@ -175,7 +175,7 @@ final class StreamTrimOptions {
         if (trimsByMinId && (length > COUNTED_ENTRIES_MAX || referencePolicy != References.KEEP)) {
             var entries = stream.entries(StreamId.MIN, minId);
             while (trimmedCount < COUNTED_ENTRIES_MAX && entries.next()) {
-                call.expectWork(++trimmedCount * stream.lookupSteps());
+                call.expectWork(++trimmedCount * stream.workStepsPerLookup());
             }
             trimmedCount = trimmedCount == COUNTED_ENTRIES_MAX ? length : trimmedCount;
         }
@@ -194,7 +194,7 @@ final class StreamTrimOptions {
         var stream = call.streams();
         call.expectWork(entries
                 * (STEPS_PER_GROUP_LOOKUP
-                        + stream.lookupSteps()
+                        + stream.workStepsPerLookup()
                         + stream.content().groupCount()));
     }
 

@@ -210,7 +210,7 @@ public final class MemoryCommands implements Family {
 
     /// Replies with OK.
     void memoryPurge(Call call) {
-        defragmenter.purge();
+        defragmenter.requestMemoryPurge();
         call.reply().ok();
     }
 

@@ -70,7 +70,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
                 reply.addBytes(slots.belongsToOwnShard(slot) ? sizes.estimateBytes(slot) : 0);
             }
         }
-        keyspace.evictionLimit().receivableBytes().ifPresent(reply::setRoomBytes);
+        keyspace.evictionLimit().roomForMigratedDataBytes().ifPresent(reply::setRoomBytes);
         if (counters.isSlotCountingEnabled()) {
             var cost = counters.sumSlotCounters();
             reply.setMeasuredUs(counters.slotCountingElapsedUs());

@@ -197,7 +197,7 @@ public final class DumpCommands implements Family {
             call.expectWork(bytes / BYTES_PER_WORK_STEP);
             call.session().requireOffHeapRoom(bytes);
             call.requireMemory(bytes);
-            var size = new ValueSize(call.streams().chunkLimits());
+            var size = new ValueSize(call.streams().encodingLimits());
             if (!reader.readValue(size) || !reader.isAtEnd()) {
                 throw CommandException.BAD_DUMP_PAYLOAD;
             }

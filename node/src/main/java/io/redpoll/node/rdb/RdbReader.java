@@ -338,7 +338,7 @@ public final class RdbReader implements AutoCloseable {
         if (expiresAtMs <= 0 && expiresAtMs != Strings.NO_EXPIRY) {
             throw new RdbException("a time is invalid");
         }
-        return Math.min(expiresAtMs, Hashes.EXPIRY_MAX_MS);
+        return Math.min(expiresAtMs, Hashes.FIELD_EXPIRY_MS_MAX);
     }
 
     private boolean readIntset(Slice intset, RdbSink sink) throws RdbException {

@@ -446,7 +446,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             session.reply().clear();
             if (call.count() > RETAINED_ARGUMENTS_MAX) {
                 keyPositions.clear();
-                access.releaseSourceArrays();
+                access.shrinkSourceKeyArrays();
             }
         }
     }

@@ -139,8 +139,8 @@ public final class StatsSection implements InfoSection {
                 .addField("active_defrag_misses", defrag.blocksNotMoved())
                 .addField("active_defrag_key_hits", defrag.keysMoved())
                 .addField("active_defrag_key_misses", defrag.keysNotMoved())
-                .addField("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
-                .addField("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
+                .addField("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalDurationNs()))
+                .addField("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.currentRoundDurationNs()));
         long commandUs = counters.sumOverEventLoops(loop -> loop.commandCounters.totalDurationUs());
         to.addField("eventloop_cycles", sessions.socketReadCount())
                 .addField("eventloop_duration_sum", commandUs)

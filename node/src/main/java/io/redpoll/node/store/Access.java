@@ -39,19 +39,19 @@ public final class Access extends RecordAccess {
         this.keyspace = keyspace;
         this.databases = databases;
         this.prefetcher = new Prefetcher(slab);
-        var members = MemberTable.newSegmentedTable(cache());
-        var fieldExpiry = new FieldExpiry(this, members);
+        var memberTable = MemberTable.newSegmentedTable(cache());
+        var fieldExpiry = new FieldExpiry(this, memberTable);
         this.strings = new Strings(this);
         this.bitmaps = new Bitmaps(this, strings);
         this.hyperLogLogs = new HyperLogLogs(this, strings);
-        this.hashes = new Hashes(this, members, fieldExpiry);
-        this.sets = new Sets(this, members);
-        this.secondSetsView = new Sets(this, members);
-        this.setBuilder = new SetBuilder(this, members, sets);
+        this.hashes = new Hashes(this, memberTable, fieldExpiry);
+        this.sets = new Sets(this, memberTable);
+        this.secondSetsView = new Sets(this, memberTable);
+        this.setBuilder = new SetBuilder(this, memberTable, sets);
         this.streams = new Streams(this);
         this.keys = new Keys(this, databases.locks());
         this.lists = new Lists(this);
-        this.sortedSets = new SortedSets(this, members, sets);
+        this.sortedSets = new SortedSets(this, memberTable, sets);
         this.eviction = new Eviction(databases, keyspace.evictionLimit(), config, this);
         this.expiry = new Expiry(databases, this, fieldExpiry);
     }
@@ -108,9 +108,9 @@ public final class Access extends RecordAccess {
     /// Prefetches into the CPU cache what commands with these keys will read, so that their cache misses overlap. Needs
     /// no lock.
     ///
-    /// @param count how many of `keys` to use
-    public void prefetch(Slice[] keys, int count) {
-        prefetcher.prefetch(table().database(), keys, count);
+    /// @param keyCount how many of `keys` to use
+    public void prefetch(Slice[] keys, int keyCount) {
+        prefetcher.prefetch(table().database(), keys, keyCount);
     }
 
     /// Announces that about this many keys will be added to a slot, so that new tables have room for them.
@@ -135,8 +135,8 @@ public final class Access extends RecordAccess {
     }
 
     /// Counts a database as used; returns false if it is a new one, and the memory limit allows no more.
-    public boolean tryUseDatabase(int number) {
-        return databases.tryCreateIfAbsent(number);
+    public boolean tryUseDatabase(int databaseNumber) {
+        return databases.tryCreateIfAbsent(databaseNumber);
     }
 
     /// Whether the node's own files are being loaded into this keyspace.
@@ -172,7 +172,7 @@ public final class Access extends RecordAccess {
     }
 
     /// Releases the heap memory that a command with very many source keys has allocated.
-    public void releaseSourceArrays() {
+    public void shrinkSourceKeyArrays() {
         bitmaps.clearSources();
         sortedSets.beginSources();
     }
@@ -199,9 +199,9 @@ public final class Access extends RecordAccess {
     /// Creates a walk that moves all data out of the regions that are being emptied.
     ///
     /// @param oldBlockCache another memory cache of the thread, for freeing the old blocks
-    /// @param betweenSteps called periodically while no lock is held
-    DefragWalk newDefragWalk(SlabCache oldBlockCache, Evacuation evacuation, Runnable betweenSteps) {
+    /// @param betweenStepsTask called periodically while no lock is held
+    DefragWalk newDefragWalk(SlabCache oldBlockCache, Evacuation evacuation, Runnable betweenStepsTask) {
         cache().releaseCachedBlocks();
-        return new DefragWalk(databases, table(), cache(), oldBlockCache, evacuation, betweenSteps);
+        return new DefragWalk(databases, table(), cache(), oldBlockCache, evacuation, betweenStepsTask);
     }
 }

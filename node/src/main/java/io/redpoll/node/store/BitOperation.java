@@ -22,146 +22,182 @@ public enum BitOperation {
     private static final int CHUNK_BYTES = 8 << 10;
 
     /// The least number of sources.
-    public int sourcesMin() {
+    public int sourceKeyCountMin() {
         return this == DIFF || this == DIFF1 || this == ANDOR ? 2 : 1;
     }
 
     /// Computes the operation and writes its result.
     ///
-    /// @param sources the address of each source
-    /// @param lengths the length of each source, 0 for a missing one
-    /// @param count the number of sources
-    /// @param result the address of the result; must not overlap with a source
-    /// @param length the length of the result, which is that of the longest source
-    void apply(long[] sources, int[] lengths, int count, long result, int length) {
-        for (int from = 0; from < length; from += CHUNK_BYTES) {
-            int to = Math.min(length, from + CHUNK_BYTES);
+    /// @param sourceAddresses the address of each source
+    /// @param sourceLengths the length of each source, 0 for a missing one
+    /// @param sourceCount the number of sources
+    /// @param resultAddress the address of the result; must not overlap with a source
+    /// @param resultLength the length of the result, which is that of the longest source
+    void apply(long[] sourceAddresses, int[] sourceLengths, int sourceCount, long resultAddress, int resultLength) {
+        for (int chunkStart = 0; chunkStart < resultLength; chunkStart += CHUNK_BYTES) {
+            int chunkEnd = Math.min(resultLength, chunkStart + CHUNK_BYTES);
             if (this == ONE) {
-                exactlyOne(sources, lengths, count, result, from, to);
+                keepBitsSetInOneSource(
+                        sourceAddresses, sourceLengths, sourceCount, resultAddress, chunkStart, chunkEnd);
                 continue;
             }
             // DIFF1 and ANDOR first combine the other sources.
-            int first = this == DIFF1 || this == ANDOR ? 1 : 0;
-            copyFirstSource(sources[first], lengths[first], result, from, to);
-            for (int i = first + 1; i < count; i++) {
-                combineSource(sources[i], Math.clamp(lengths[i], from, to), result, from, to);
+            int firstSourceIndex = this == DIFF1 || this == ANDOR ? 1 : 0;
+            copyFirstSource(
+                    sourceAddresses[firstSourceIndex],
+                    sourceLengths[firstSourceIndex],
+                    resultAddress,
+                    chunkStart,
+                    chunkEnd);
+            for (int i = firstSourceIndex + 1; i < sourceCount; i++) {
+                combineSource(
+                        sourceAddresses[i],
+                        Math.clamp(sourceLengths[i], chunkStart, chunkEnd),
+                        resultAddress,
+                        chunkStart,
+                        chunkEnd);
             }
-            if (first == 1 || this == NOT) {
-                combineFirstSourceLast(sources[0], Math.clamp(lengths[0], from, to), result, from, to);
+            if (firstSourceIndex == 1 || this == NOT) {
+                combineFirstSourceLast(
+                        sourceAddresses[0],
+                        Math.clamp(sourceLengths[0], chunkStart, chunkEnd),
+                        resultAddress,
+                        chunkStart,
+                        chunkEnd);
             }
         }
     }
 
-    private static void copyFirstSource(long source, int length, long result, int from, int to) {
-        int end = Math.clamp(length, from, to);
-        Memory.copy(source + from, result + from, end - from);
-        Memory.fill(result + end, to - end, (byte) 0);
+    private static void copyFirstSource(
+            long sourceAddress, int sourceLength, long resultAddress, int chunkStart, int chunkEnd) {
+        int sourceEnd = Math.clamp(sourceLength, chunkStart, chunkEnd);
+        Memory.copy(sourceAddress + chunkStart, resultAddress + chunkStart, sourceEnd - chunkStart);
+        Memory.fill(resultAddress + sourceEnd, chunkEnd - sourceEnd, (byte) 0);
     }
 
     /// Combines another source with the result.
     ///
-    /// @param end the offset at which the source ends, clamped to the current piece
-    private void combineSource(long source, int end, long result, int from, int to) {
+    /// @param sourceEnd the offset at which the source ends, clamped to the current piece
+    private void combineSource(long sourceAddress, int sourceEnd, long resultAddress, int chunkStart, int chunkEnd) {
         switch (this) {
-            case AND -> and(source, end, result, from, to);
-            case XOR -> xor(source, end, result, from);
-            case DIFF -> andNot(source, end, result, from);
-            default -> or(source, end, result, from);
+            case AND -> and(sourceAddress, sourceEnd, resultAddress, chunkStart, chunkEnd);
+            case XOR -> xor(sourceAddress, sourceEnd, resultAddress, chunkStart);
+            case DIFF -> andNot(sourceAddress, sourceEnd, resultAddress, chunkStart);
+            default -> or(sourceAddress, sourceEnd, resultAddress, chunkStart);
         }
     }
 
     /// Combines the first source with the result, for operations that need it last.
-    private void combineFirstSourceLast(long source, int end, long result, int from, int to) {
+    private void combineFirstSourceLast(
+            long sourceAddress, int sourceEnd, long resultAddress, int chunkStart, int chunkEnd) {
         switch (this) {
-            case NOT -> not(result, from, to);
-            case DIFF1 -> andNot(source, end, result, from);
-            default -> and(source, end, result, from, to);
+            case NOT -> not(resultAddress, chunkStart, chunkEnd);
+            case DIFF1 -> andNot(sourceAddress, sourceEnd, resultAddress, chunkStart);
+            default -> and(sourceAddress, sourceEnd, resultAddress, chunkStart, chunkEnd);
         }
     }
 
-    private static void and(long source, int end, long result, int from, int to) {
-        int at = from;
-        for (; at + 8 <= end; at += 8) {
-            Memory.putLong(result + at, Memory.getLong(result + at) & Memory.getLong(source + at));
+    private static void and(long sourceAddress, int sourceEnd, long resultAddress, int chunkStart, int chunkEnd) {
+        int offset = chunkStart;
+        for (; offset + 8 <= sourceEnd; offset += 8) {
+            Memory.putLong(
+                    resultAddress + offset,
+                    Memory.getLong(resultAddress + offset) & Memory.getLong(sourceAddress + offset));
         }
-        for (; at < end; at++) {
-            Memory.putByte(result + at, (byte) (Memory.getByte(result + at) & Memory.getByte(source + at)));
+        for (; offset < sourceEnd; offset++) {
+            Memory.putByte(resultAddress + offset, (byte)
+                    (Memory.getByte(resultAddress + offset) & Memory.getByte(sourceAddress + offset)));
         }
-        Memory.fill(result + at, to - at, (byte) 0);
+        Memory.fill(resultAddress + offset, chunkEnd - offset, (byte) 0);
     }
 
-    private static void or(long source, int end, long result, int from) {
-        int at = from;
-        for (; at + 8 <= end; at += 8) {
-            Memory.putLong(result + at, Memory.getLong(result + at) | Memory.getLong(source + at));
+    private static void or(long sourceAddress, int sourceEnd, long resultAddress, int chunkStart) {
+        int offset = chunkStart;
+        for (; offset + 8 <= sourceEnd; offset += 8) {
+            Memory.putLong(
+                    resultAddress + offset,
+                    Memory.getLong(resultAddress + offset) | Memory.getLong(sourceAddress + offset));
         }
-        for (; at < end; at++) {
-            Memory.putByte(result + at, (byte) (Memory.getByte(result + at) | Memory.getByte(source + at)));
-        }
-    }
-
-    private static void xor(long source, int end, long result, int from) {
-        int at = from;
-        for (; at + 8 <= end; at += 8) {
-            Memory.putLong(result + at, Memory.getLong(result + at) ^ Memory.getLong(source + at));
-        }
-        for (; at < end; at++) {
-            Memory.putByte(result + at, (byte) (Memory.getByte(result + at) ^ Memory.getByte(source + at)));
+        for (; offset < sourceEnd; offset++) {
+            Memory.putByte(resultAddress + offset, (byte)
+                    (Memory.getByte(resultAddress + offset) | Memory.getByte(sourceAddress + offset)));
         }
     }
 
-    private static void andNot(long source, int end, long result, int from) {
-        int at = from;
-        for (; at + 8 <= end; at += 8) {
-            Memory.putLong(result + at, Memory.getLong(result + at) & ~Memory.getLong(source + at));
+    private static void xor(long sourceAddress, int sourceEnd, long resultAddress, int chunkStart) {
+        int offset = chunkStart;
+        for (; offset + 8 <= sourceEnd; offset += 8) {
+            Memory.putLong(
+                    resultAddress + offset,
+                    Memory.getLong(resultAddress + offset) ^ Memory.getLong(sourceAddress + offset));
         }
-        for (; at < end; at++) {
-            Memory.putByte(result + at, (byte) (Memory.getByte(result + at) & ~Memory.getByte(source + at)));
-        }
-    }
-
-    private static void not(long result, int from, int to) {
-        int at = from;
-        for (; at + 8 <= to; at += 8) {
-            Memory.putLong(result + at, ~Memory.getLong(result + at));
-        }
-        for (; at < to; at++) {
-            Memory.putByte(result + at, (byte) ~Memory.getByte(result + at));
+        for (; offset < sourceEnd; offset++) {
+            Memory.putByte(resultAddress + offset, (byte)
+                    (Memory.getByte(resultAddress + offset) ^ Memory.getByte(sourceAddress + offset)));
         }
     }
 
-    private static void exactlyOne(long[] sources, int[] lengths, int count, long result, int from, int to) {
-        int at = from;
-        for (; at + 8 <= to; at += 8) {
-            long inAny = 0;
-            long inSeveral = 0;
-            for (int i = 0; i < count; i++) {
-                long word = zeroPaddedWord(sources[i], lengths[i], at);
-                inSeveral |= inAny & word;
-                inAny |= word;
+    private static void andNot(long sourceAddress, int sourceEnd, long resultAddress, int chunkStart) {
+        int offset = chunkStart;
+        for (; offset + 8 <= sourceEnd; offset += 8) {
+            Memory.putLong(
+                    resultAddress + offset,
+                    Memory.getLong(resultAddress + offset) & ~Memory.getLong(sourceAddress + offset));
+        }
+        for (; offset < sourceEnd; offset++) {
+            Memory.putByte(resultAddress + offset, (byte)
+                    (Memory.getByte(resultAddress + offset) & ~Memory.getByte(sourceAddress + offset)));
+        }
+    }
+
+    private static void not(long resultAddress, int chunkStart, int chunkEnd) {
+        int offset = chunkStart;
+        for (; offset + 8 <= chunkEnd; offset += 8) {
+            Memory.putLong(resultAddress + offset, ~Memory.getLong(resultAddress + offset));
+        }
+        for (; offset < chunkEnd; offset++) {
+            Memory.putByte(resultAddress + offset, (byte) ~Memory.getByte(resultAddress + offset));
+        }
+    }
+
+    private static void keepBitsSetInOneSource(
+            long[] sourceAddresses,
+            int[] sourceLengths,
+            int sourceCount,
+            long resultAddress,
+            int chunkStart,
+            int chunkEnd) {
+        int offset = chunkStart;
+        for (; offset + 8 <= chunkEnd; offset += 8) {
+            long bitsInAny = 0;
+            long bitsInSeveral = 0;
+            for (int i = 0; i < sourceCount; i++) {
+                long word = zeroPaddedWord(sourceAddresses[i], sourceLengths[i], offset);
+                bitsInSeveral |= bitsInAny & word;
+                bitsInAny |= word;
             }
-            Memory.putLong(result + at, inAny & ~inSeveral);
+            Memory.putLong(resultAddress + offset, bitsInAny & ~bitsInSeveral);
         }
-        for (; at < to; at++) {
-            int inAny = 0;
-            int inSeveral = 0;
-            for (int i = 0; i < count; i++) {
-                int value = at < lengths[i] ? Memory.getByte(sources[i] + at) : 0;
-                inSeveral |= inAny & value;
-                inAny |= value;
+        for (; offset < chunkEnd; offset++) {
+            int bitsInAny = 0;
+            int bitsInSeveral = 0;
+            for (int i = 0; i < sourceCount; i++) {
+                int sourceByte = offset < sourceLengths[i] ? Memory.getByte(sourceAddresses[i] + offset) : 0;
+                bitsInSeveral |= bitsInAny & sourceByte;
+                bitsInAny |= sourceByte;
             }
-            Memory.putByte(result + at, (byte) (inAny & ~inSeveral));
+            Memory.putByte(resultAddress + offset, (byte) (bitsInAny & ~bitsInSeveral));
         }
     }
 
     /// Eight bytes of a source, with zeros after its end.
-    private static long zeroPaddedWord(long source, int length, int at) {
-        if (at + 8 <= length) {
-            return Memory.getLong(source + at);
+    private static long zeroPaddedWord(long sourceAddress, int sourceLength, int offset) {
+        if (offset + 8 <= sourceLength) {
+            return Memory.getLong(sourceAddress + offset);
         }
         long word = 0;
-        for (int i = at; i < length; i++) {
-            word |= (Memory.getByte(source + i) & 0xffL) << ((i - at) << 3);
+        for (int i = offset; i < sourceLength; i++) {
+            word |= (Memory.getByte(sourceAddress + i) & 0xffL) << ((i - offset) << 3);
         }
         return word;
     }

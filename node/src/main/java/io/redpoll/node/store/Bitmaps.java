@@ -12,9 +12,9 @@ import java.util.Arrays;
 public final class Bitmaps {
     private final RecordAccess access;
     private final KeyTable table;
-    private final SlabCache cache;
+    private final SlabCache slabCache;
     private final Strings strings;
-    private final Slice value = new Slice();
+    private final Slice valueView = new Slice();
     private boolean wasValueExtended;
 
     private long[] sourceAddresses = new long[8];
@@ -24,47 +24,47 @@ public final class Bitmaps {
     Bitmaps(RecordAccess access, Strings strings) {
         this.access = access;
         this.table = access.table();
-        this.cache = access.cache();
+        this.slabCache = access.cache();
         this.strings = strings;
     }
 
     /// Sets a bit. A shorter value is extended with zero bytes; the expiry time stays. Nothing changes if the bit
     /// already has this value.
     ///
-    /// @param offset from 0
+    /// @param bitOffset from 0
     /// @param bit 0 or 1
     /// @return the former bit
-    public int setBit(Slice key, long offset, int bit) {
-        long record = strings.findForWrite(key);
-        int length = record == 0 ? 0 : KeyRecord.valueLength(record);
-        if (offset >>> 3 >= length) {
-            record = extendWithZeros(key, record, (offset >>> 3) + 1);
-            Bits.put(KeyRecord.valueAddress(record), offset, bit);
+    public int setBit(Slice key, long bitOffset, int bit) {
+        long recordAddress = strings.findForWrite(key);
+        int valueLength = recordAddress == 0 ? 0 : KeyRecord.valueLength(recordAddress);
+        if (bitOffset >>> 3 >= valueLength) {
+            recordAddress = extendWithZeros(key, recordAddress, (bitOffset >>> 3) + 1);
+            Bits.put(KeyRecord.valueAddress(recordAddress), bitOffset, bit);
             access.reportChange(key, Event.SETBIT);
             return 0;
         }
-        long address = KeyRecord.valueAddress(record);
-        int before = Bits.get(address, offset);
-        if (before != bit) {
-            KeyRecord.setKind(record, Strings.EDITED_IN_PLACE_KIND);
-            Bits.put(address, offset, bit);
+        long valueAddress = KeyRecord.valueAddress(recordAddress);
+        int previousBit = Bits.get(valueAddress, bitOffset);
+        if (previousBit != bit) {
+            KeyRecord.setKind(recordAddress, Strings.EDITED_IN_PLACE_KIND);
+            Bits.put(valueAddress, bitOffset, bit);
             access.reportChange(key, Event.SETBIT);
         }
-        return before;
+        return previousBit;
     }
 
-    /// Returns a key's value for the caller to change in place. If it has fewer than `bits` bits, it is extended with
-    /// zero bytes; a missing key is created. The caller must call [#endEdit(Slice, boolean)] next.
-    public Slice beginEdit(Slice key, long bits) {
-        long record = strings.findForWrite(key);
-        long needed = (bits + 7) >>> 3;
-        wasValueExtended = record == 0 || KeyRecord.valueLength(record) < needed;
+    /// Returns a key's value for the caller to change in place. If it has fewer than `lengthInBitsMin` bits, it is
+    /// extended with zero bytes; a missing key is created. The caller must call [#endEdit(Slice, boolean)] next.
+    public Slice beginEdit(Slice key, long lengthInBitsMin) {
+        long recordAddress = strings.findForWrite(key);
+        long neededBytes = (lengthInBitsMin + 7) >>> 3;
+        wasValueExtended = recordAddress == 0 || KeyRecord.valueLength(recordAddress) < neededBytes;
         if (wasValueExtended) {
-            record = extendWithZeros(key, record, needed);
+            recordAddress = extendWithZeros(key, recordAddress, neededBytes);
         } else {
-            KeyRecord.setKind(record, Strings.EDITED_IN_PLACE_KIND);
+            KeyRecord.setKind(recordAddress, Strings.EDITED_IN_PLACE_KIND);
         }
-        return KeyRecord.value(record, value);
+        return KeyRecord.value(recordAddress, valueView);
     }
 
     /// Completes a change that [#beginEdit(Slice, long)] began.
@@ -76,12 +76,14 @@ public final class Bitmaps {
         }
     }
 
-    private long extendWithZeros(Slice key, long record, long length) {
-        int before = record == 0 ? 0 : KeyRecord.valueLength(record);
-        long grown = record == 0 ? strings.create(key, length) : table.resizeValue(record, length, true);
-        KeyRecord.setKind(grown, Strings.EDITED_IN_PLACE_KIND);
-        Memory.fill(KeyRecord.valueAddress(grown) + before, length - before, (byte) 0);
-        return grown;
+    private long extendWithZeros(Slice key, long recordAddress, long newLength) {
+        int previousLength = recordAddress == 0 ? 0 : KeyRecord.valueLength(recordAddress);
+        long grownRecordAddress = recordAddress == 0
+                ? strings.createStringRecord(key, newLength)
+                : table.resizeValue(recordAddress, newLength, true);
+        KeyRecord.setKind(grownRecordAddress, Strings.EDITED_IN_PLACE_KIND);
+        Memory.fill(KeyRecord.valueAddress(grownRecordAddress) + previousLength, newLength - previousLength, (byte) 0);
+        return grownRecordAddress;
     }
 
     /// Clears the list of sources.
@@ -99,9 +101,9 @@ public final class Bitmaps {
             sourceAddresses = Arrays.copyOf(sourceAddresses, sourceCount * 2);
             sourceLengths = Arrays.copyOf(sourceLengths, sourceCount * 2);
         }
-        long record = access.readSourceForWrite(key, Type.STRING);
-        sourceAddresses[sourceCount] = record == 0 ? 0 : KeyRecord.valueAddress(record);
-        sourceLengths[sourceCount++] = record == 0 ? 0 : KeyRecord.valueLength(record);
+        long recordAddress = access.readSourceForWrite(key, Type.STRING);
+        sourceAddresses[sourceCount] = recordAddress == 0 ? 0 : KeyRecord.valueAddress(recordAddress);
+        sourceLengths[sourceCount++] = recordAddress == 0 ? 0 : KeyRecord.valueLength(recordAddress);
     }
 
     /// Total size of all sources in bytes.
@@ -116,38 +118,43 @@ public final class Bitmaps {
     /// Stores the result of the operation, and replaces any value of the key; deletes the key if all sources are empty.
     ///
     /// @return the length of the result
-    public int combineSourcesInto(BitOperation operation, Slice key) {
-        int length = 0;
+    public int combineSourcesInto(BitOperation operation, Slice destinationKey) {
+        int resultLength = 0;
         for (int i = 0; i < sourceCount; i++) {
-            length = Math.max(length, sourceLengths[i]);
+            resultLength = Math.max(resultLength, sourceLengths[i]);
         }
-        access.beforeAllocation(2L * length);
-        long record = access.findForWrite(key);
-        if (length == 0) {
-            if (record != 0) {
+        access.beforeAllocation(2L * resultLength);
+        long recordAddress = access.findForWrite(destinationKey);
+        if (resultLength == 0) {
+            if (recordAddress != 0) {
                 table.removeFoundRecord();
-                access.reportChange(key, Event.DEL);
+                access.reportChange(destinationKey, Event.DEL);
             }
             return 0;
         }
-        if (record != 0) {
-            access.reportOverwrite(key, record, Type.STRING);
+        if (recordAddress != 0) {
+            access.reportOverwrite(destinationKey, recordAddress, Type.STRING);
         }
-        if (record != 0 && isSource(KeyRecord.valueAddress(record))) {
-            long result = cache.allocate(length);
-            operation.apply(sourceAddresses, sourceLengths, sourceCount, result, length);
-            Memory.copy(result, replaceValue(key, record, length), length);
-            cache.free(result, length);
+        if (recordAddress != 0 && isSource(KeyRecord.valueAddress(recordAddress))) {
+            long resultAddress = slabCache.allocate(resultLength);
+            operation.apply(sourceAddresses, sourceLengths, sourceCount, resultAddress, resultLength);
+            Memory.copy(resultAddress, replaceValue(destinationKey, recordAddress, resultLength), resultLength);
+            slabCache.free(resultAddress, resultLength);
         } else {
-            operation.apply(sourceAddresses, sourceLengths, sourceCount, replaceValue(key, record, length), length);
+            operation.apply(
+                    sourceAddresses,
+                    sourceLengths,
+                    sourceCount,
+                    replaceValue(destinationKey, recordAddress, resultLength),
+                    resultLength);
         }
-        access.reportChange(key, Event.SET);
-        return length;
+        access.reportChange(destinationKey, Event.SET);
+        return resultLength;
     }
 
-    private boolean isSource(long address) {
+    private boolean isSource(long valueAddress) {
         for (int i = 0; i < sourceCount; i++) {
-            if (sourceAddresses[i] == address) {
+            if (sourceAddresses[i] == valueAddress) {
                 return true;
             }
         }
@@ -155,11 +162,11 @@ public final class Bitmaps {
     }
 
     /// Replaces the value; returns the address at which the new one must be written.
-    private long replaceValue(Slice key, long record, int length) {
-        long replaced = record == 0
-                ? strings.create(key, length)
-                : table.replaceRecord(record, key, Type.STRING, length, Strings.NO_EXPIRY);
-        KeyRecord.setKind(replaced, Strings.EDITED_IN_PLACE_KIND);
-        return KeyRecord.valueAddress(replaced);
+    private long replaceValue(Slice key, long recordAddress, int length) {
+        long newRecordAddress = recordAddress == 0
+                ? strings.createStringRecord(key, length)
+                : table.replaceRecord(recordAddress, key, Type.STRING, length, Strings.NO_EXPIRY);
+        KeyRecord.setKind(newRecordAddress, Strings.EDITED_IN_PLACE_KIND);
+        return KeyRecord.valueAddress(newRecordAddress);
     }
 }

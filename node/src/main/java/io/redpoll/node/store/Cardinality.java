@@ -7,22 +7,23 @@ package io.redpoll.node.store;
 /// small numbers.
 final class Cardinality {
     /// 1 / (2 ln 2)
-    private static final double ALPHA = 0.7213475204444817;
+    private static final double BIAS_CORRECTION_ALPHA = 0.7213475204444817;
 
     /// The number of hash bits in which runs of zeros are counted. The largest value of a register is one more.
     private static final int ZERO_RUN_BITS_MAX = 50;
 
     private Cardinality() {}
 
-    /// @param histogram the number of registers that have each value (run length), starting with 0
-    static long estimate(int[] histogram) {
-        double registers = HyperLogLogSketch.REGISTER_COUNT;
-        double z = registers * tau((registers - histogram[ZERO_RUN_BITS_MAX + 1]) / registers);
+    /// @param registerHistogram the number of registers that have each value (run length), starting with 0
+    static long estimate(int[] registerHistogram) {
+        double registerCount = HyperLogLogSketch.REGISTER_COUNT;
+        double denominator =
+                registerCount * tau((registerCount - registerHistogram[ZERO_RUN_BITS_MAX + 1]) / registerCount);
         for (int run = ZERO_RUN_BITS_MAX; run >= 1; run--) {
-            z = (z + histogram[run]) * 0.5;
+            denominator = (denominator + registerHistogram[run]) * 0.5;
         }
-        z += registers * sigma(histogram[0] / registers);
-        return Math.round(ALPHA * registers * registers / z);
+        denominator += registerCount * sigma(registerHistogram[0] / registerCount);
+        return Math.round(BIAS_CORRECTION_ALPHA * registerCount * registerCount / denominator);
     }
 
     private static double sigma(double x) {
@@ -32,13 +33,13 @@ final class Cardinality {
         double power = x;
         double factor = 1;
         double sum = x;
-        double before;
+        double previousSum;
         do {
             power *= power;
-            before = sum;
+            previousSum = sum;
             sum += power * factor;
             factor += factor;
-        } while (before != sum);
+        } while (previousSum != sum);
         return sum;
     }
 
@@ -49,13 +50,13 @@ final class Cardinality {
         double root = x;
         double factor = 1;
         double sum = 1 - x;
-        double before;
+        double previousSum;
         do {
             root = Math.sqrt(root);
-            before = sum;
+            previousSum = sum;
             factor *= 0.5;
             sum -= (1 - root) * (1 - root) * factor;
-        } while (before != sum);
+        } while (previousSum != sum);
         return sum / 3;
     }
 }

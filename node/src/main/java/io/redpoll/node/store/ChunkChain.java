@@ -26,7 +26,7 @@ import io.redpoll.platform.process.MemoryCeiling;
 final class ChunkChain {
     static final int HEADER_BYTES = 32;
 
-    private static final int TAIL_OFFSET = 8;
+    private static final int TAIL_CHUNK_OFFSET = 8;
     private static final int ELEMENT_COUNT_OFFSET = 16;
     private static final int CHUNK_COUNT_OFFSET = 24;
 
@@ -37,21 +37,21 @@ final class ChunkChain {
     /// the old block may return no page to the system.
     private static final int LOW_MEMORY_SHRINK_RATIO = 16;
 
-    private final SlabCache cache;
+    private final SlabCache slabCache;
     private long headerAddress;
     private int chunkBytesMax;
     private int chunkEntriesMax;
 
-    ChunkChain(SlabCache cache) {
-        this.cache = cache;
+    ChunkChain(SlabCache slabCache) {
+        this.slabCache = slabCache;
     }
 
     /// Creates an empty chain at an address with [#HEADER_BYTES] bytes. Open it next.
-    static void create(long header) {
-        Memory.putLong(header, 0);
-        Memory.putLong(header + TAIL_OFFSET, 0);
-        Memory.putLong(header + ELEMENT_COUNT_OFFSET, 0);
-        Memory.putLong(header + CHUNK_COUNT_OFFSET, 0);
+    static void create(long headerAddress) {
+        Memory.putLong(headerAddress, 0);
+        Memory.putLong(headerAddress + TAIL_CHUNK_OFFSET, 0);
+        Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, 0);
+        Memory.putLong(headerAddress + CHUNK_COUNT_OFFSET, 0);
     }
 
     /// @param chunkBytesMax the maximum size of a chunk, unless it has only one element
@@ -62,387 +62,410 @@ final class ChunkChain {
         this.chunkEntriesMax = chunkEntriesMax;
     }
 
-    static long headChunk(long header) {
-        return Memory.getLong(header);
+    static long headChunk(long headerAddress) {
+        return Memory.getLong(headerAddress);
     }
 
-    static long tailChunk(long header) {
-        return Memory.getLong(header + TAIL_OFFSET);
+    static long tailChunk(long headerAddress) {
+        return Memory.getLong(headerAddress + TAIL_CHUNK_OFFSET);
     }
 
-    static long elementCount(long header) {
-        return Memory.getLong(header + ELEMENT_COUNT_OFFSET);
+    static long elementCount(long headerAddress) {
+        return Memory.getLong(headerAddress + ELEMENT_COUNT_OFFSET);
     }
 
-    static int chunkCount(long header) {
-        return Memory.getInt(header + CHUNK_COUNT_OFFSET);
+    static int chunkCount(long headerAddress) {
+        return Memory.getInt(headerAddress + CHUNK_COUNT_OFFSET);
     }
 
-    private void addToElementCount(int elements) {
-        Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, elementCount(headerAddress) + elements);
+    private void addToElementCount(int delta) {
+        Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, elementCount(headerAddress) + delta);
     }
 
     void push(boolean atHead, Slice value) {
-        int bytes = Listpack.entryBytesFor(value);
-        long end = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
-        if (end == 0) {
-            end = link(allocateChunk(bytes, atHead), 0, 0);
-        } else if (!hasRoomForEntry(end, bytes)) {
-            end = shrinkToFit(end);
-            end = atHead ? link(allocateChunk(bytes, true), 0, end) : link(allocateChunk(bytes, false), end, 0);
+        int entryBytes = Listpack.entryBytesFor(value);
+        long endChunkAddress = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
+        if (endChunkAddress == 0) {
+            endChunkAddress = linkChunkBetween(allocateChunk(entryBytes, atHead), 0, 0);
+        } else if (!hasRoomForEntry(endChunkAddress, entryBytes)) {
+            endChunkAddress = shrinkToFit(endChunkAddress);
+            endChunkAddress = atHead
+                    ? linkChunkBetween(allocateChunk(entryBytes, true), 0, endChunkAddress)
+                    : linkChunkBetween(allocateChunk(entryBytes, false), endChunkAddress, 0);
         } else {
-            end = ensureRoom(end, bytes, atHead);
+            endChunkAddress = ensureRoom(endChunkAddress, entryBytes, atHead);
         }
-        pushIntoChunk(end, atHead, value);
+        pushIntoChunk(endChunkAddress, atHead, value);
         addToElementCount(1);
     }
 
-    private static void pushIntoChunk(long chunk, boolean atHead, Slice value) {
+    private static void pushIntoChunk(long chunkAddress, boolean atHead, Slice value) {
         if (atHead) {
-            ListChunk.insertFirst(chunk, value);
+            ListChunk.insertFirst(chunkAddress, value);
         } else {
-            long listpack = ListChunk.listpack(chunk);
-            Listpack.insert(listpack, Listpack.entriesEndAddress(listpack), value);
+            long listpackAddress = ListChunk.listpack(chunkAddress);
+            Listpack.insert(listpackAddress, Listpack.entriesEndAddress(listpackAddress), value);
         }
     }
 
-    private boolean hasRoomForEntry(long chunk, int entryBytes) {
-        return ListChunk.elementCount(chunk) < chunkEntriesMax
-                && ListChunk.usedBytes(chunk) + (long) entryBytes <= chunkBytesMax;
+    private boolean hasRoomForEntry(long chunkAddress, int entryBytes) {
+        return ListChunk.elementCount(chunkAddress) < chunkEntriesMax
+                && ListChunk.usedBytes(chunkAddress) + (long) entryBytes <= chunkBytesMax;
     }
 
-    private long allocateChunk(int entryBytes, boolean inFront) {
-        long chunk = ListChunk.create(
-                cache, blockBytes(ListChunk.HEADER_BYTES + (long) Listpack.EMPTY_BYTES + entryBytes), inFront);
+    private long allocateChunk(int entryBytes, boolean hasRoomInFront) {
+        long chunkAddress = ListChunk.create(
+                slabCache,
+                blockBytesFor(ListChunk.HEADER_BYTES + (long) Listpack.EMPTY_BYTES + entryBytes),
+                hasRoomInFront);
         Memory.putInt(headerAddress + CHUNK_COUNT_OFFSET, chunkCount(headerAddress) + 1);
-        return chunk;
+        return chunkAddress;
     }
 
     /// The size of the block for this many bytes. Large ones get no extra room, because they do not grow.
-    private int blockBytes(long bytes) {
-        return Math.toIntExact(bytes <= chunkBytesMax ? SizeClass.roundUpToBlockBytes(bytes) : bytes);
+    private int blockBytesFor(long contentBytes) {
+        return Math.toIntExact(
+                contentBytes <= chunkBytesMax ? SizeClass.roundUpToBlockBytes(contentBytes) : contentBytes);
     }
 
     /// Links a chunk between two neighbours, or at an end if one of them is 0.
-    private long link(long chunk, long previous, long next) {
-        ListChunk.setPrevious(chunk, previous);
-        ListChunk.setNext(chunk, next);
-        relinkNeighbours(previous, next, chunk, chunk);
-        return chunk;
+    private long linkChunkBetween(long chunkAddress, long previousChunk, long nextChunk) {
+        ListChunk.setPrevious(chunkAddress, previousChunk);
+        ListChunk.setNext(chunkAddress, nextChunk);
+        relinkNeighbours(previousChunk, nextChunk, chunkAddress, chunkAddress);
+        return chunkAddress;
     }
 
-    /// Makes the previous chunk point to `first`, and the next one to `last`.
-    private void relinkNeighbours(long previous, long next, long first, long last) {
-        if (previous == 0) {
-            Memory.putLong(headerAddress, first);
+    /// Makes the previous chunk point to `firstNewChunk`, and the next one to `lastNewChunk`.
+    private void relinkNeighbours(long previousChunk, long nextChunk, long firstNewChunk, long lastNewChunk) {
+        if (previousChunk == 0) {
+            Memory.putLong(headerAddress, firstNewChunk);
         } else {
-            ListChunk.setNext(previous, first);
+            ListChunk.setNext(previousChunk, firstNewChunk);
         }
-        if (next == 0) {
-            Memory.putLong(headerAddress + TAIL_OFFSET, last);
+        if (nextChunk == 0) {
+            Memory.putLong(headerAddress + TAIL_CHUNK_OFFSET, lastNewChunk);
         } else {
-            ListChunk.setPrevious(next, last);
+            ListChunk.setPrevious(nextChunk, lastNewChunk);
         }
     }
 
-    private void removeChunk(long chunk) {
-        long previous = ListChunk.previous(chunk);
-        long next = ListChunk.next(chunk);
-        relinkNeighbours(previous, next, next, previous);
+    private void removeChunk(long chunkAddress) {
+        long previousChunk = ListChunk.previous(chunkAddress);
+        long nextChunk = ListChunk.next(chunkAddress);
+        relinkNeighbours(previousChunk, nextChunk, nextChunk, previousChunk);
         Memory.putInt(headerAddress + CHUNK_COUNT_OFFSET, chunkCount(headerAddress) - 1);
-        ListChunk.free(cache, chunk);
+        ListChunk.free(slabCache, chunkAddress);
     }
 
     /// Makes room for this many bytes on one side of a chunk. Returns the chunk, or a larger one that replaces it.
-    private long ensureRoom(long chunk, int bytes, boolean inFront) {
-        int before = ListChunk.roomBefore(chunk);
-        int after = ListChunk.roomAfter(chunk);
-        if ((inFront ? before : after) >= bytes) {
-            return chunk;
+    private long ensureRoom(long chunkAddress, int wantedBytes, boolean inFront) {
+        int roomBeforeBytes = ListChunk.roomBeforeBytes(chunkAddress);
+        int roomAfterBytes = ListChunk.roomAfterBytes(chunkAddress);
+        if ((inFront ? roomBeforeBytes : roomAfterBytes) >= wantedBytes) {
+            return chunkAddress;
         }
-        if (before + after >= bytes) {
-            ListChunk.moveRoomToOneSide(chunk, inFront);
-            return chunk;
+        if (roomBeforeBytes + roomAfterBytes >= wantedBytes) {
+            ListChunk.moveRoomToOneSide(chunkAddress, inFront);
+            return chunkAddress;
         }
-        long needed = ListChunk.usedBytes(chunk) + (long) bytes;
-        return resize(
-                chunk,
-                blockBytes(Math.max(needed, Math.min(2L * ListChunk.blockBytes(chunk), chunkBytesMax))),
+        long neededBytes = ListChunk.usedBytes(chunkAddress) + (long) wantedBytes;
+        return resizeChunk(
+                chunkAddress,
+                blockBytesFor(Math.max(neededBytes, Math.min(2L * ListChunk.blockBytes(chunkAddress), chunkBytesMax))),
                 inFront);
     }
 
     /// Removes unneeded room from a chunk. Returns the chunk, or a smaller one that replaces it.
-    private long shrinkToFit(long chunk) {
-        int used = ListChunk.usedBytes(chunk);
-        return SizeClass.forBytes(used) < SizeClass.forBytes(ListChunk.blockBytes(chunk))
-                ? resize(chunk, blockBytes(used), false)
-                : chunk;
+    private long shrinkToFit(long chunkAddress) {
+        int usedBytes = ListChunk.usedBytes(chunkAddress);
+        return SizeClass.forBytes(usedBytes) < SizeClass.forBytes(ListChunk.blockBytes(chunkAddress))
+                ? resizeChunk(chunkAddress, blockBytesFor(usedBytes), false)
+                : chunkAddress;
     }
 
     /// A replay divides a list into other chunks than its master. So the room must not depend much on former contents.
-    private void shrinkIfSparse(long chunk, int factor) {
-        if (ListChunk.usedBytes(chunk) < ListChunk.blockBytes(chunk) / factor) {
-            shrinkToFit(chunk);
+    private void shrinkIfSparse(long chunkAddress, int shrinkRatio) {
+        if (ListChunk.usedBytes(chunkAddress) < ListChunk.blockBytes(chunkAddress) / shrinkRatio) {
+            shrinkToFit(chunkAddress);
         }
     }
 
-    private long resize(long chunk, int bytes, boolean inFront) {
-        long resized = ListChunk.create(cache, bytes, inFront);
-        ListChunk.copyContentTo(chunk, resized, inFront);
-        relinkNeighbours(ListChunk.previous(chunk), ListChunk.next(chunk), resized, resized);
-        ListChunk.free(cache, chunk);
-        return resized;
+    private long resizeChunk(long chunkAddress, int newBlockBytes, boolean inFront) {
+        long newChunkAddress = ListChunk.create(slabCache, newBlockBytes, inFront);
+        ListChunk.copyContentTo(chunkAddress, newChunkAddress, inFront);
+        relinkNeighbours(
+                ListChunk.previous(chunkAddress), ListChunk.next(chunkAddress), newChunkAddress, newChunkAddress);
+        ListChunk.free(slabCache, chunkAddress);
+        return newChunkAddress;
     }
 
     /// Removes the first or the last element, which must exist.
     void pop(boolean atHead) {
-        long end = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
-        if (ListChunk.elementCount(end) == 1) {
-            removeChunk(end);
+        long endChunkAddress = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
+        if (ListChunk.elementCount(endChunkAddress) == 1) {
+            removeChunk(endChunkAddress);
         } else if (atHead) {
-            ListChunk.removeFirst(end, 1);
-            shrinkIfSparse(end, SHRINK_RATIO);
+            ListChunk.removeFirst(endChunkAddress, 1);
+            shrinkIfSparse(endChunkAddress, SHRINK_RATIO);
         } else {
-            long listpack = ListChunk.listpack(end);
-            Listpack.remove(listpack, Listpack.last(listpack), 1);
-            shrinkIfSparse(end, SHRINK_RATIO);
+            long listpackAddress = ListChunk.listpack(endChunkAddress);
+            Listpack.remove(listpackAddress, Listpack.last(listpackAddress), 1);
+            shrinkIfSparse(endChunkAddress, SHRINK_RATIO);
         }
         addToElementCount(-1);
     }
 
     /// Removes this many elements at one end, whole chunks at once. The list must have at least that many.
-    void trim(boolean atHead, long elements) {
-        long left = elements;
-        while (left > 0) {
-            long end = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
-            int count = ListChunk.elementCount(end);
-            if (count <= left) {
-                removeChunk(end);
-                left -= count;
-                Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, elementCount(headerAddress) - count);
+    void trim(boolean atHead, long removalCount) {
+        long remainingToRemove = removalCount;
+        while (remainingToRemove > 0) {
+            long endChunkAddress = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
+            int elementsInChunk = ListChunk.elementCount(endChunkAddress);
+            if (elementsInChunk <= remainingToRemove) {
+                removeChunk(endChunkAddress);
+                remainingToRemove -= elementsInChunk;
+                Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, elementCount(headerAddress) - elementsInChunk);
                 continue;
             }
-            int rest = (int) left;
+            int partialRemovalCount = (int) remainingToRemove;
             if (atHead) {
-                ListChunk.removeFirst(end, rest);
+                ListChunk.removeFirst(endChunkAddress, partialRemovalCount);
             } else {
-                long listpack = ListChunk.listpack(end);
-                Listpack.remove(listpack, Listpack.seek(listpack, count - rest), rest);
+                long listpackAddress = ListChunk.listpack(endChunkAddress);
+                Listpack.remove(
+                        listpackAddress,
+                        Listpack.seek(listpackAddress, elementsInChunk - partialRemovalCount),
+                        partialRemovalCount);
             }
-            shrinkToFit(end);
-            addToElementCount(-rest);
-            left = 0;
+            shrinkToFit(endChunkAddress);
+            addToElementCount(-partialRemovalCount);
+            remainingToRemove = 0;
         }
     }
 
     /// Fills an empty chain with the elements of a listpack.
-    void fillFrom(long listpack) {
-        int bytes = Listpack.bytes(listpack);
-        long chunk = link(allocateChunk(bytes - Listpack.EMPTY_BYTES, false), 0, 0);
-        Memory.copy(listpack, ListChunk.listpack(chunk), bytes);
-        addToElementCount(Listpack.count(listpack));
+    void fillFrom(long listpackAddress) {
+        int listpackBytes = Listpack.bytes(listpackAddress);
+        long chunkAddress = linkChunkBetween(allocateChunk(listpackBytes - Listpack.EMPTY_BYTES, false), 0, 0);
+        Memory.copy(listpackAddress, ListChunk.listpack(chunkAddress), listpackBytes);
+        addToElementCount(Listpack.count(listpackAddress));
     }
 
     /// Inserts a value before or after an element.
-    void insert(ListCursor cursor, boolean after, Slice value) {
-        long chunk = cursor.chunkAddress;
-        long at = after ? cursor.entryAddress + Listpack.storedEntryBytes(cursor.entryAddress) : cursor.entryAddress;
-        insert(chunk, at, value);
+    void insert(ListCursor cursor, boolean insertsAfterCursor, Slice value) {
+        long chunkAddress = cursor.chunkAddress;
+        long insertAddress = insertsAfterCursor
+                ? cursor.entryAddress + Listpack.storedEntryBytes(cursor.entryAddress)
+                : cursor.entryAddress;
+        insert(chunkAddress, insertAddress, value);
         addToElementCount(1);
     }
 
-    private void insert(long chunk, long entryAddress, Slice value) {
-        int bytes = Listpack.entryBytesFor(value);
-        long listpack = ListChunk.listpack(chunk);
-        if (hasRoomForEntry(chunk, bytes)) {
-            boolean isFirst = entryAddress == Listpack.entriesStartAddress(listpack);
-            long offset = entryAddress - listpack;
-            long withRoom = ensureRoom(chunk, bytes, isFirst);
+    private void insert(long chunkAddress, long entryAddress, Slice value) {
+        int entryBytes = Listpack.entryBytesFor(value);
+        long listpackAddress = ListChunk.listpack(chunkAddress);
+        if (hasRoomForEntry(chunkAddress, entryBytes)) {
+            boolean isFirst = entryAddress == Listpack.entriesStartAddress(listpackAddress);
+            long offset = entryAddress - listpackAddress;
+            long chunkWithRoom = ensureRoom(chunkAddress, entryBytes, isFirst);
             if (isFirst) {
-                ListChunk.insertFirst(withRoom, value);
+                ListChunk.insertFirst(chunkWithRoom, value);
             } else {
-                Listpack.insert(ListChunk.listpack(withRoom), ListChunk.listpack(withRoom) + offset, value);
+                Listpack.insert(ListChunk.listpack(chunkWithRoom), ListChunk.listpack(chunkWithRoom) + offset, value);
             }
             return;
         }
-        long before = chunk;
-        long after = ListChunk.next(chunk);
-        if (entryAddress == Listpack.entriesStartAddress(listpack)) {
-            before = ListChunk.previous(chunk);
-            after = chunk;
-        } else if (entryAddress != Listpack.entriesEndAddress(listpack)) {
-            after = split(chunk, entryAddress);
-            before = ListChunk.previous(after);
+        long chunkBefore = chunkAddress;
+        long chunkAfter = ListChunk.next(chunkAddress);
+        if (entryAddress == Listpack.entriesStartAddress(listpackAddress)) {
+            chunkBefore = ListChunk.previous(chunkAddress);
+            chunkAfter = chunkAddress;
+        } else if (entryAddress != Listpack.entriesEndAddress(listpackAddress)) {
+            chunkAfter = splitChunk(chunkAddress, entryAddress);
+            chunkBefore = ListChunk.previous(chunkAfter);
         }
-        insertBetween(before, after, value, bytes);
+        insertBetween(chunkBefore, chunkAfter, value, entryBytes);
     }
 
     /// Inserts a value at the end of one chunk, at the start of the next one, or in a new chunk between them.
-    private void insertBetween(long before, long after, Slice value, int bytes) {
-        if (before != 0 && hasRoomForEntry(before, bytes)) {
-            pushIntoChunk(ensureRoom(before, bytes, false), false, value);
-        } else if (after != 0 && hasRoomForEntry(after, bytes)) {
-            pushIntoChunk(ensureRoom(after, bytes, true), true, value);
+    private void insertBetween(long chunkBefore, long chunkAfter, Slice value, int entryBytes) {
+        if (chunkBefore != 0 && hasRoomForEntry(chunkBefore, entryBytes)) {
+            pushIntoChunk(ensureRoom(chunkBefore, entryBytes, false), false, value);
+        } else if (chunkAfter != 0 && hasRoomForEntry(chunkAfter, entryBytes)) {
+            pushIntoChunk(ensureRoom(chunkAfter, entryBytes, true), true, value);
         } else {
-            pushIntoChunk(link(allocateChunk(bytes, false), before, after), false, value);
+            pushIntoChunk(linkChunkBetween(allocateChunk(entryBytes, false), chunkBefore, chunkAfter), false, value);
         }
     }
 
     /// Moves the elements from an index to the end of the chunk into a new chunk, and returns the new chunk.
-    private long split(long chunk, long from) {
-        long listpack = ListChunk.listpack(chunk);
-        int bytes = Listpack.bytesFrom(listpack, from);
-        long second = allocateChunk(bytes - Listpack.EMPTY_BYTES, false);
-        Listpack.split(listpack, from, ListChunk.listpack(second));
-        link(second, chunk, ListChunk.next(chunk));
-        shrinkToFit(chunk);
-        return second;
+    private long splitChunk(long chunkAddress, long splitEntryAddress) {
+        long listpackAddress = ListChunk.listpack(chunkAddress);
+        int movedBytes = Listpack.tailListpackBytes(listpackAddress, splitEntryAddress);
+        long secondChunk = allocateChunk(movedBytes - Listpack.EMPTY_BYTES, false);
+        Listpack.split(listpackAddress, splitEntryAddress, ListChunk.listpack(secondChunk));
+        linkChunkBetween(secondChunk, chunkAddress, ListChunk.next(chunkAddress));
+        shrinkToFit(chunkAddress);
+        return secondChunk;
     }
 
     /// Replaces the value of an element.
     void set(ListCursor cursor, Slice value) {
-        long chunk = cursor.chunkAddress;
-        int growth = Listpack.entryBytesFor(value) - Listpack.storedEntryBytes(cursor.entryAddress);
-        if (growth > 0
-                && ListChunk.elementCount(chunk) > 1
-                && ListChunk.usedBytes(chunk) + (long) growth > chunkBytesMax) {
-            Listpack.remove(ListChunk.listpack(chunk), cursor.entryAddress, 1);
-            insert(chunk, cursor.entryAddress, value);
+        long chunkAddress = cursor.chunkAddress;
+        int growthBytes = Listpack.entryBytesFor(value) - Listpack.storedEntryBytes(cursor.entryAddress);
+        if (growthBytes > 0
+                && ListChunk.elementCount(chunkAddress) > 1
+                && ListChunk.usedBytes(chunkAddress) + (long) growthBytes > chunkBytesMax) {
+            Listpack.remove(ListChunk.listpack(chunkAddress), cursor.entryAddress, 1);
+            insert(chunkAddress, cursor.entryAddress, value);
             return;
         }
-        long offset = cursor.entryAddress - ListChunk.listpack(chunk);
-        long withRoom = growth > 0 ? ensureRoom(chunk, growth, false) : chunk;
-        long listpack = ListChunk.listpack(withRoom);
-        Listpack.replace(listpack, listpack + offset, value);
-        long merged = growth < 0 ? mergeWithNeighbours(withRoom) : withRoom;
-        if (ListChunk.blockBytes(merged) > chunkBytesMax) {
-            shrinkToFit(merged);
+        long offset = cursor.entryAddress - ListChunk.listpack(chunkAddress);
+        long chunkWithRoom = growthBytes > 0 ? ensureRoom(chunkAddress, growthBytes, false) : chunkAddress;
+        long listpackAddress = ListChunk.listpack(chunkWithRoom);
+        Listpack.replace(listpackAddress, listpackAddress + offset, value);
+        long mergedChunk = growthBytes < 0 ? mergeWithNeighbours(chunkWithRoom) : chunkWithRoom;
+        if (ListChunk.blockBytes(mergedChunk) > chunkBytesMax) {
+            shrinkToFit(mergedChunk);
         } else {
-            shrinkIfSparse(merged, SHRINK_RATIO);
+            shrinkIfSparse(mergedChunk, SHRINK_RATIO);
         }
     }
 
     /// Returns the chunk that then has the elements of this one.
-    private long mergeWithNeighbours(long chunk) {
-        long next = ListChunk.next(chunk);
-        long merged = canMergeChunks(chunk, next, chunkBytesMax / 2) ? mergeChunks(chunk, next) : chunk;
-        long previous = ListChunk.previous(merged);
-        return canMergeChunks(merged, previous, chunkBytesMax / 2) ? mergeChunks(previous, merged) : merged;
+    private long mergeWithNeighbours(long chunkAddress) {
+        long nextChunk = ListChunk.next(chunkAddress);
+        long mergedChunk = canMergeChunks(chunkAddress, nextChunk, chunkBytesMax / 2)
+                ? mergeChunks(chunkAddress, nextChunk)
+                : chunkAddress;
+        long previousChunk = ListChunk.previous(mergedChunk);
+        return canMergeChunks(mergedChunk, previousChunk, chunkBytesMax / 2)
+                ? mergeChunks(previousChunk, mergedChunk)
+                : mergedChunk;
     }
 
     /// Removes at most `countMax` elements of a chunk that are equal to a value. An empty chunk is removed; a small one
-    /// stays until [#compact(long, boolean)].
+    /// stays until [#mergeOrShrinkChunk(long, boolean)].
     ///
     /// @return how many were removed
-    int removeEqual(long chunk, boolean fromHead, long countMax, Slice wanted) {
-        long listpack = ListChunk.listpack(chunk);
-        int all = Listpack.count(listpack);
-        int removed = 0;
-        long entry = fromHead ? Listpack.first(listpack) : Listpack.last(listpack);
-        while (entry != 0 && removed < countMax) {
-            if (!Listpack.entryEquals(entry, wanted)) {
-                entry = fromHead ? Listpack.next(entry) : Listpack.previous(listpack, entry);
+    int removeEqual(long chunkAddress, boolean fromHead, long countMax, Slice valueToRemove) {
+        long listpackAddress = ListChunk.listpack(chunkAddress);
+        int elementsInChunk = Listpack.count(listpackAddress);
+        int removedCount = 0;
+        long entryAddress = fromHead ? Listpack.first(listpackAddress) : Listpack.last(listpackAddress);
+        while (entryAddress != 0 && removedCount < countMax) {
+            if (!Listpack.entryEquals(entryAddress, valueToRemove)) {
+                entryAddress =
+                        fromHead ? Listpack.next(entryAddress) : Listpack.previous(listpackAddress, entryAddress);
                 continue;
             }
-            removed++;
-            if (removed == all) {
-                removeChunk(chunk);
+            removedCount++;
+            if (removedCount == elementsInChunk) {
+                removeChunk(chunkAddress);
                 break;
             }
-            if (entry == Listpack.entriesStartAddress(listpack)) {
-                ListChunk.removeFirst(chunk, 1);
-                listpack = ListChunk.listpack(chunk);
-                entry = fromHead ? Listpack.first(listpack) : 0;
+            if (entryAddress == Listpack.entriesStartAddress(listpackAddress)) {
+                ListChunk.removeFirst(chunkAddress, 1);
+                listpackAddress = ListChunk.listpack(chunkAddress);
+                entryAddress = fromHead ? Listpack.first(listpackAddress) : 0;
             } else {
-                long before = fromHead ? 0 : Listpack.previous(listpack, entry);
-                Listpack.remove(listpack, entry, 1);
-                entry = fromHead ? Listpack.entryOrZero(entry) : before;
+                long previousEntry = fromHead ? 0 : Listpack.previous(listpackAddress, entryAddress);
+                Listpack.remove(listpackAddress, entryAddress, 1);
+                entryAddress = fromHead ? Listpack.entryOrZero(entryAddress) : previousEntry;
             }
         }
-        addToElementCount(-removed);
-        return removed;
+        addToElementCount(-removedCount);
+        return removedCount;
     }
 
     /// Merges a small chunk with a small neighbour, or frees unneeded room in it.
     ///
-    /// @param withPrevious whether to look at the previous neighbour instead of the next one
-    void compact(long chunk, boolean withPrevious) {
+    /// @param mergesWithPrevious whether to look at the previous neighbour instead of the next one
+    void mergeOrShrinkChunk(long chunkAddress, boolean mergesWithPrevious) {
         boolean isShortOfMemory = MemoryCeiling.PROCESS.isNearCeiling() || MemoryCeiling.PROCESS.isOvercommitted();
-        long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
-        if (canMergeChunks(chunk, other, chunkBytesMax / (isShortOfMemory ? LOW_MEMORY_SHRINK_RATIO : 2))) {
-            long joined = withPrevious ? mergeChunks(other, chunk) : mergeChunks(chunk, other);
-            shrinkIfSparse(joined, LOW_MEMORY_SHRINK_RATIO);
+        long neighbourChunk = mergesWithPrevious ? ListChunk.previous(chunkAddress) : ListChunk.next(chunkAddress);
+        if (canMergeChunks(
+                chunkAddress, neighbourChunk, chunkBytesMax / (isShortOfMemory ? LOW_MEMORY_SHRINK_RATIO : 2))) {
+            long mergedChunk = mergesWithPrevious
+                    ? mergeChunks(neighbourChunk, chunkAddress)
+                    : mergeChunks(chunkAddress, neighbourChunk);
+            shrinkIfSparse(mergedChunk, LOW_MEMORY_SHRINK_RATIO);
         } else {
-            shrinkIfSparse(chunk, isShortOfMemory ? LOW_MEMORY_SHRINK_RATIO : 1);
+            shrinkIfSparse(chunkAddress, isShortOfMemory ? LOW_MEMORY_SHRINK_RATIO : 1);
         }
     }
 
-    /// @param other 0 if there is none
-    private boolean canMergeChunks(long one, long other, int bytes) {
-        return other != 0
-                && (long) ListChunk.usedBytes(one) + ListChunk.usedBytes(other) <= bytes
-                && ListChunk.elementCount(one) + (long) ListChunk.elementCount(other) <= chunkEntriesMax;
+    /// @param secondChunk 0 if there is none
+    private boolean canMergeChunks(long firstChunk, long secondChunk, int mergedBytesMax) {
+        return secondChunk != 0
+                && (long) ListChunk.usedBytes(firstChunk) + ListChunk.usedBytes(secondChunk) <= mergedBytesMax
+                && ListChunk.elementCount(firstChunk) + (long) ListChunk.elementCount(secondChunk) <= chunkEntriesMax;
     }
 
-    private long mergeChunks(long chunk, long next) {
-        long other = ListChunk.listpack(next);
-        long joined = ensureRoom(chunk, Listpack.bytes(other) - Listpack.EMPTY_BYTES, false);
-        Listpack.appendAll(ListChunk.listpack(joined), other);
-        removeChunk(next);
-        return joined;
+    private long mergeChunks(long chunkAddress, long nextChunk) {
+        long nextListpack = ListChunk.listpack(nextChunk);
+        long mergedChunk = ensureRoom(chunkAddress, Listpack.bytes(nextListpack) - Listpack.EMPTY_BYTES, false);
+        Listpack.appendAll(ListChunk.listpack(mergedChunk), nextListpack);
+        removeChunk(nextChunk);
+        return mergedChunk;
     }
 
-    /// Moves chunks out of regions that are being emptied, about `count` of them.
+    /// Moves chunks out of regions that are being emptied, about `chunksMax` of them.
     ///
-    /// @param from how many chunks to skip at the head
+    /// @param firstChunkIndex how many chunks to skip at the head
     /// @return how many to skip next time; 0 at the end
-    int defragChunks(BlockMover mover, int from, int count) {
-        long chunk = headChunk(headerAddress);
-        for (int i = 0; i < from && chunk != 0; i++) {
-            chunk = ListChunk.next(chunk);
+    int defragChunks(BlockMover mover, int firstChunkIndex, int chunksMax) {
+        long chunkAddress = headChunk(headerAddress);
+        for (int i = 0; i < firstChunkIndex && chunkAddress != 0; i++) {
+            chunkAddress = ListChunk.next(chunkAddress);
         }
-        for (int i = 0; i < count && chunk != 0; i++) {
-            long moved = mover.moveIfEvacuating(chunk, ListChunk.blockBytes(chunk));
-            relinkNeighbours(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
-            chunk = ListChunk.next(moved);
+        for (int i = 0; i < chunksMax && chunkAddress != 0; i++) {
+            long movedChunk = mover.moveIfEvacuating(chunkAddress, ListChunk.blockBytes(chunkAddress));
+            relinkNeighbours(ListChunk.previous(movedChunk), ListChunk.next(movedChunk), movedChunk, movedChunk);
+            chunkAddress = ListChunk.next(movedChunk);
         }
-        return chunk == 0 ? 0 : from + count;
+        return chunkAddress == 0 ? 0 : firstChunkIndex + chunksMax;
     }
 
-    /// The memory of all chunks. Only the first `samples` chunks are measured.
-    static long estimateChunkBytes(long header, long samples) {
-        long bytes = 0;
-        long sampled = 0;
-        for (long chunk = headChunk(header); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
-            bytes += SizeClass.roundUpToBlockBytes(ListChunk.blockBytes(chunk));
-            sampled++;
+    /// The memory of all chunks. Only the first `sampleCountMax` chunks are measured.
+    static long estimateChunkBytes(long headerAddress, long sampleCountMax) {
+        long sampledBytes = 0;
+        long sampledCount = 0;
+        for (long chunkAddress = headChunk(headerAddress);
+                chunkAddress != 0 && sampledCount < sampleCountMax;
+                chunkAddress = ListChunk.next(chunkAddress)) {
+            sampledBytes += SizeClass.roundUpToBlockBytes(ListChunk.blockBytes(chunkAddress));
+            sampledCount++;
         }
-        return SizeEstimate.extrapolateBytes(bytes, sampled, chunkCount(header));
+        return SizeEstimate.extrapolateBytes(sampledBytes, sampledCount, chunkCount(headerAddress));
     }
 
     /// Frees a chain with all its elements.
-    static void free(SlabCache cache, long header) {
-        long chunk = headChunk(header);
-        while (chunk != 0) {
-            long next = ListChunk.next(chunk);
-            ListChunk.free(cache, chunk);
-            chunk = next;
+    static void free(SlabCache cache, long headerAddress) {
+        long chunkAddress = headChunk(headerAddress);
+        while (chunkAddress != 0) {
+            long nextChunk = ListChunk.next(chunkAddress);
+            ListChunk.free(cache, chunkAddress);
+            chunkAddress = nextChunk;
         }
     }
 
     /// Completes a deep copy: after the bytes of a header were copied, duplicates the chunks that it points to.
-    static void copyChunks(SlabCache cache, long header) {
-        long last = 0;
-        for (long chunk = headChunk(header); chunk != 0; chunk = ListChunk.next(chunk)) {
-            long copy = ListChunk.duplicate(cache, chunk);
-            if (last == 0) {
-                Memory.putLong(header, copy);
+    static void copyChunks(SlabCache cache, long headerAddress) {
+        long lastCopiedChunk = 0;
+        for (long chunkAddress = headChunk(headerAddress);
+                chunkAddress != 0;
+                chunkAddress = ListChunk.next(chunkAddress)) {
+            long copiedChunk = ListChunk.duplicate(cache, chunkAddress);
+            if (lastCopiedChunk == 0) {
+                Memory.putLong(headerAddress, copiedChunk);
             } else {
-                ListChunk.setNext(last, copy);
-                ListChunk.setPrevious(copy, last);
+                ListChunk.setNext(lastCopiedChunk, copiedChunk);
+                ListChunk.setPrevious(copiedChunk, lastCopiedChunk);
             }
-            last = copy;
+            lastCopiedChunk = copiedChunk;
         }
-        Memory.putLong(header + TAIL_OFFSET, last);
+        Memory.putLong(headerAddress + TAIL_CHUNK_OFFSET, lastCopiedChunk);
     }
 }

@@ -13,21 +13,21 @@ final class Database {
     private static final long AVERAGE_TABLE_BYTES_PER_KEY = 12;
 
     /// The size of the arrays of one database.
-    private static final int ARRAY_BYTES = HashSlot.COUNT * (2 * Long.BYTES + 3 * Integer.BYTES);
+    private static final int PER_SLOT_ARRAYS_BYTES = HashSlot.COUNT * (2 * Long.BYTES + 3 * Integer.BYTES);
 
     /// How many databases have their arrays in the heap, where sums over all slots are fastest: 4 with the default
     /// heap. The other databases take memory only for the pages that are written.
     private static final int ON_HEAP_DATABASES_MAX =
-            Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 4);
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / PER_SLOT_ARRAYS_BYTES, 1, 4);
 
     final int number;
 
     /// For each slot: the [Segment] word of its only segment, or the [Directory] word if it has several; 0 if it is
     /// empty.
-    final SlotLongs tableRoots;
+    final SlotLongs tableRootsBySlot;
 
-    final SlotCounts keyCounts;
-    final SlotCounts volatileKeyCounts;
+    final SlotCounts keyCountsBySlot;
+    final SlotCounts volatileKeyCountsBySlot;
 
     /// For each slot: number of hashes with fields that expire.
     final SlotCounts hashesWithExpiringFieldsBySlot;
@@ -41,20 +41,20 @@ final class Database {
         this.number = number;
         this.expiryAlarm = expiryAlarm;
         boolean isInHeap = number < ON_HEAP_DATABASES_MAX;
-        tableRoots = new SlotLongs(isInHeap, 0);
-        keyCounts = new SlotCounts(isInHeap);
-        volatileKeyCounts = new SlotCounts(isInHeap);
+        tableRootsBySlot = new SlotLongs(isInHeap, 0);
+        keyCountsBySlot = new SlotCounts(isInHeap);
+        volatileKeyCountsBySlot = new SlotCounts(isInHeap);
         hashesWithExpiringFieldsBySlot = new SlotCounts(isInHeap);
         earliest = new SlotLongs(isInHeap, ExpiryTime.NEVER);
     }
 
     long keyCount() {
-        return keyCounts.sum();
+        return keyCountsBySlot.sum();
     }
 
     /// Whether all keys are gone, but pages that were written for them are not.
-    boolean hasUnneededPages() {
-        return tableRoots.hasOffHeapPages() && keyCount() == 0;
+    boolean isEmptyButHoldsPages() {
+        return tableRootsBySlot.hasOffHeapPages() && keyCount() == 0;
     }
 
     /// Bytes of the tables, without the records. Needs no lock, because it is an estimate: if a slot has several
@@ -62,18 +62,18 @@ final class Database {
     long tableBytes() {
         long bytes = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            long word = tableRoots.get(slot);
-            if (Directory.isDirectory(word)) {
-                bytes += Directory.blockBytes(word) + keyCounts.get(slot) * AVERAGE_TABLE_BYTES_PER_KEY;
-            } else if (word != 0) {
-                bytes += Segment.blockBytes(word);
+            long tableRoot = tableRootsBySlot.get(slot);
+            if (Directory.isDirectory(tableRoot)) {
+                bytes += Directory.blockBytes(tableRoot) + keyCountsBySlot.get(slot) * AVERAGE_TABLE_BYTES_PER_KEY;
+            } else if (tableRoot != 0) {
+                bytes += Segment.blockBytes(tableRoot);
             }
         }
         return bytes;
     }
 
     long volatileKeyCount() {
-        return volatileKeyCounts.sum();
+        return volatileKeyCountsBySlot.sum();
     }
 
     /// A lower bound for the expiry times of all keys.
@@ -87,22 +87,22 @@ final class Database {
 
     /// Empties the database and returns the tables of its non-empty slots. All slots are locked.
     long[] detachTables() {
-        var detached = LongStream.builder();
+        var detachedRoots = LongStream.builder();
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (tableRoots.get(slot) != 0) {
-                detached.add(tableRoots.get(slot));
+            if (tableRootsBySlot.get(slot) != 0) {
+                detachedRoots.add(tableRootsBySlot.get(slot));
             }
         }
         clear();
-        return detached.build().toArray();
+        return detachedRoots.build().toArray();
     }
 
     /// A high database releases the arrays that it got by an exchange. Otherwise each load could add to them.
     void clear() {
         boolean mayUseHeap = number < ON_HEAP_DATABASES_MAX;
-        tableRoots.clear(mayUseHeap);
-        keyCounts.clear(mayUseHeap);
-        volatileKeyCounts.clear(mayUseHeap);
+        tableRootsBySlot.clear(mayUseHeap);
+        keyCountsBySlot.clear(mayUseHeap);
+        volatileKeyCountsBySlot.clear(mayUseHeap);
         hashesWithExpiringFieldsBySlot.clear(mayUseHeap);
         earliest.clear(mayUseHeap);
     }
@@ -115,9 +115,9 @@ final class Database {
 
     /// Swaps the content of two databases, with its arrays or pages. All slots of both are locked.
     void swapContentWith(Database other) {
-        tableRoots.swapWith(other.tableRoots);
-        keyCounts.swapWith(other.keyCounts);
-        volatileKeyCounts.swapWith(other.volatileKeyCounts);
+        tableRootsBySlot.swapWith(other.tableRootsBySlot);
+        keyCountsBySlot.swapWith(other.keyCountsBySlot);
+        volatileKeyCountsBySlot.swapWith(other.volatileKeyCountsBySlot);
         hashesWithExpiringFieldsBySlot.swapWith(other.hashesWithExpiringFieldsBySlot);
         earliest.swapWith(other.earliest);
     }

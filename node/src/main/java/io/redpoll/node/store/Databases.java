@@ -23,9 +23,9 @@ final class Databases {
             PROCESS_MEMORY_LIMIT_BYTES == 0 ? Long.MAX_VALUE : PROCESS_MEMORY_LIMIT_BYTES / (128 << 10);
 
     /// All slots stay locked while this many databases are trimmed.
-    private static final int DATABASES_PER_TRIM_MAX = 128;
+    private static final int EMPTY_DATABASES_PER_TRIM_MAX = 128;
 
-    private final AtomicReferenceArray<@Nullable Database> databases;
+    private final AtomicReferenceArray<@Nullable Database> databasesByNumber;
     private final AtomicInteger usedDatabaseCount = new AtomicInteger();
     private final SlotLocks locks = new SlotLocks();
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
@@ -35,11 +35,11 @@ final class Databases {
 
     // The snapshot in progress. Set with all slot locks held, and read with any one held. It is cleared without a lock
     // when it ends: by then all segments have its number, so no thread uses it.
-    private volatile @Nullable Snapshot snapshot;
+    private volatile @Nullable Snapshot runningSnapshot;
     private long snapshotVersion;
 
-    Databases(int count) {
-        this.databases = new AtomicReferenceArray<>(count);
+    Databases(int databaseCount) {
+        this.databasesByNumber = new AtomicReferenceArray<>(databaseCount);
     }
 
     SlotLocks locks() {
@@ -52,29 +52,29 @@ final class Databases {
 
     /// The configured number of databases, whether they are in use or not.
     int count() {
-        return databases.length();
+        return databasesByNumber.length();
     }
 
     /// The database, which is created at its first use.
     Database getOrCreate(int number) {
-        var known = databases.get(number);
-        if (known != null) {
-            return known;
+        var existingDatabase = databasesByNumber.get(number);
+        if (existingDatabase != null) {
+            return existingDatabase;
         }
-        if (databases.compareAndSet(number, null, new Database(number, expiryAlarm))) {
+        if (databasesByNumber.compareAndSet(number, null, new Database(number, expiryAlarm))) {
             usedDatabaseCount.incrementAndGet();
         }
-        return Objects.requireNonNull(databases.get(number));
+        return Objects.requireNonNull(databasesByNumber.get(number));
     }
 
     @Nullable
     Database getIfPresent(int number) {
-        return databases.get(number);
+        return databasesByNumber.get(number);
     }
 
     /// Creates a database if needed; returns false if it is a new one, and the memory limit allows no more.
     boolean tryCreateIfAbsent(int number) {
-        if (databases.get(number) == null && usedDatabaseCount.get() >= USED_DATABASES_MAX) {
+        if (databasesByNumber.get(number) == null && usedDatabaseCount.get() >= USED_DATABASES_MAX) {
             return false;
         }
         getOrCreate(number);
@@ -86,9 +86,9 @@ final class Databases {
     void takeContentFrom(Databases other) {
         other.locks.lockAll();
         for (int number = 0; number < count(); number++) {
-            var content = other.getIfPresent(number);
-            if (content != null) {
-                getOrCreate(number).takeContentFrom(content);
+            var otherDatabase = other.getIfPresent(number);
+            if (otherDatabase != null) {
+                getOrCreate(number).takeContentFrom(otherDatabase);
             }
         }
         snapshotVersion = Math.max(snapshotVersion, other.snapshotVersion);
@@ -99,31 +99,31 @@ final class Databases {
     /// Frees the pages of some databases whose keys were deleted one by one. Does nothing if a slot stays locked. The
     /// caller holds no slot lock.
     void trimEmptyDatabases() {
-        var emptied = IntStream.range(0, count())
+        var emptyDatabases = IntStream.range(0, count())
                 .mapToObj(this::getIfPresent)
                 .filter(Objects::nonNull)
-                .filter(Database::hasUnneededPages)
-                .limit(DATABASES_PER_TRIM_MAX)
+                .filter(Database::isEmptyButHoldsPages)
+                .limit(EMPTY_DATABASES_PER_TRIM_MAX)
                 .toList();
-        if (emptied.isEmpty()) {
+        if (emptyDatabases.isEmpty()) {
             return;
         }
-        int locked = 0;
-        while (locked < HashSlot.COUNT && locks.tryLock(locked, SlotLocks.FIRST_LOCK_TIMEOUT_NS)) {
-            locked++;
+        int lockedSlotCount = 0;
+        while (lockedSlotCount < HashSlot.COUNT && locks.tryLock(lockedSlotCount, SlotLocks.FIRST_LOCK_TIMEOUT_NS)) {
+            lockedSlotCount++;
         }
         try {
-            if (locked == HashSlot.COUNT) {
-                emptied.stream().filter(Database::hasUnneededPages).forEach(Database::clear);
+            if (lockedSlotCount == HashSlot.COUNT) {
+                emptyDatabases.stream().filter(Database::isEmptyButHoldsPages).forEach(Database::clear);
             }
         } finally {
-            locks.unlockSlotsBelow(locked);
+            locks.unlockSlotsBelow(lockedSlotCount);
         }
     }
 
     /// See [Keyspace#exemptSlotsFromRemoval(IntPredicate)].
-    void exemptSlotsFromRemoval(IntPredicate slots) {
-        slotsExemptFromRemoval = slots;
+    void exemptSlotsFromRemoval(IntPredicate isSlotExempt) {
+        slotsExemptFromRemoval = isSlotExempt;
     }
 
     boolean isExemptFromRemoval(int slot) {
@@ -132,8 +132,8 @@ final class Databases {
 
     /// The snapshot in progress, or null. A slot must be locked.
     @Nullable
-    Snapshot snapshot() {
-        return snapshot;
+    Snapshot runningSnapshot() {
+        return runningSnapshot;
     }
 
     /// The snapshot number for new segments. A slot must be locked.
@@ -145,26 +145,26 @@ final class Databases {
     ///
     /// @throws IllegalStateException if another snapshot is not complete
     Snapshot beginSnapshot(SnapshotSink sink, Runnable onStart) {
-        if (snapshot != null) {
+        if (runningSnapshot != null) {
             throw new IllegalStateException("another snapshot is being made");
         }
         snapshotVersion++;
-        var begun = new Snapshot(this, sink, snapshotVersion);
+        var newSnapshot = new Snapshot(this, sink, snapshotVersion);
         onStart.run();
-        snapshot = begun;
-        return begun;
+        runningSnapshot = newSnapshot;
+        return newSnapshot;
     }
 
-    void endSnapshot(Snapshot ended) {
-        if (snapshot == ended) {
-            snapshot = null;
+    void endSnapshot(Snapshot endedSnapshot) {
+        if (runningSnapshot == endedSnapshot) {
+            runningSnapshot = null;
         }
     }
 
     void cancelSnapshot() {
-        var running = snapshot;
-        if (running != null) {
-            running.cancel();
+        var snapshotToCancel = runningSnapshot;
+        if (snapshotToCancel != null) {
+            snapshotToCancel.cancel();
         }
     }
 
@@ -179,13 +179,13 @@ final class Databases {
             task.run();
             return;
         }
-        var end = longLockHoldListener.get();
+        var onLongHoldEnded = longLockHoldListener.get();
         locks.markHeldForLong(slot);
         try {
             task.run();
         } finally {
             locks.markHeldBriefly(slot);
-            end.run();
+            onLongHoldEnded.run();
         }
     }
 }

@@ -18,46 +18,46 @@ import java.util.function.BooleanSupplier;
 /// Takes the slot locks itself, and releases a lock after a few hundred blocks.
 final class DefragWalk {
     /// The value of a longer key moves in one step, because the copies of such keys could fill the process.
-    private static final int COPIED_KEY_BYTES_MAX = 4096;
+    private static final int DEFERRED_KEY_BYTES_MAX = 4096;
 
     private final Databases databases;
     private final KeyTable table;
-    private final SlabCache cache;
+    private final SlabCache slabCache;
     private final BlockMover blockMover;
     private final SegmentedHashTable hashTable;
     private final ValueMover valueMover;
     private final Runnable betweenStepsTask;
 
     /// Copies of the names of keys with large values. These values are moved later, in several steps.
-    private final ArrayDeque<Slice> largeValueKeys = new ArrayDeque<>();
+    private final ArrayDeque<Slice> keysOfDeferredLargeValues = new ArrayDeque<>();
 
     private long keysMoved;
     private long keysNotMoved;
 
     /// @param table the table of the thread's [Access]
-    /// @param cache the memory cache of the thread's [Access], from which new blocks are allocated
+    /// @param slabCache the memory cache of the thread's [Access], from which new blocks are allocated
     /// @param oldBlockCache a second memory cache of the thread, to which the old blocks are freed
     /// @param betweenStepsTask called periodically while no lock is held
     DefragWalk(
             Databases databases,
             KeyTable table,
-            SlabCache cache,
+            SlabCache slabCache,
             SlabCache oldBlockCache,
             Evacuation evacuation,
             Runnable betweenStepsTask) {
         this.databases = databases;
         this.table = table;
-        this.cache = cache;
-        this.blockMover = new BlockMover(cache, oldBlockCache, evacuation);
-        this.hashTable = new SegmentedHashTable(cache, record -> 0);
-        this.valueMover = new ValueMover(cache, blockMover);
+        this.slabCache = slabCache;
+        this.blockMover = new BlockMover(slabCache, oldBlockCache, evacuation);
+        this.hashTable = new SegmentedHashTable(slabCache, record -> 0);
+        this.valueMover = new ValueMover(slabCache, blockMover);
         this.betweenStepsTask = betweenStepsTask;
     }
 
     /// Iterates over every database and slot.
     ///
     /// @param shouldStop checked between steps; true ends the iteration
-    void run(BooleanSupplier shouldStop) {
+    void defragAllDatabases(BooleanSupplier shouldStop) {
         for (int number = 0; number < databases.count(); number++) {
             if (databases.getIfPresent(number) != null) {
                 table.selectDatabase(databases.getOrCreate(number));
@@ -86,85 +86,87 @@ final class DefragWalk {
 
     private void defragSlot(int slot, BooleanSupplier shouldStop) {
         var database = table.database();
-        long position = 0;
+        long scanPosition = 0;
         do {
-            if (database.tableRoots.get(slot) == 0) {
+            if (database.tableRootsBySlot.get(slot) == 0) {
                 return;
             }
             databases.locks().lock(slot);
             try {
-                long root = database.tableRoots.get(slot);
-                if (root == 0) {
+                long tableRoot = database.tableRootsBySlot.get(slot);
+                if (tableRoot == 0) {
                     return;
                 }
-                position = hashTable.defrag(blockMover, root, position, BlockMover.BLOCKS_PER_STEP, this::defragKey);
-                database.tableRoots.set(slot, hashTable.root());
+                scanPosition = hashTable.defrag(
+                        blockMover, tableRoot, scanPosition, BlockMover.BLOCKS_PER_STEP, this::defragKey);
+                database.tableRootsBySlot.set(slot, hashTable.updatedRoot());
             } finally {
                 databases.locks().unlock(slot);
             }
             betweenStepsTask.run();
-            while (!largeValueKeys.isEmpty()) {
-                moveLargeValueInSteps(slot, largeValueKeys.poll(), shouldStop);
+            while (!keysOfDeferredLargeValues.isEmpty()) {
+                moveLargeValueInSteps(slot, keysOfDeferredLargeValues.poll(), shouldStop);
             }
-        } while (position != 0 && !shouldStop.getAsBoolean());
+        } while (scanPosition != 0 && !shouldStop.getAsBoolean());
     }
 
-    private void defragKey(long cell) {
-        long record = Segment.record(Memory.getLong(cell));
-        long moved = blockMover.moveIfEvacuating(record, KeyRecord.allocatedBytes(record));
-        if (moved == record) {
+    private void defragKey(long cellAddress) {
+        long recordAddress = Segment.record(Memory.getLong(cellAddress));
+        long newRecordAddress = blockMover.moveIfEvacuating(recordAddress, KeyRecord.allocatedBytes(recordAddress));
+        if (newRecordAddress == recordAddress) {
             keysNotMoved++;
         } else {
             keysMoved++;
-            Segment.setEntryRecord(cell, moved);
+            Segment.setEntryRecord(cellAddress, newRecordAddress);
         }
-        if (!Encoding.hasExternalBlocks(KeyRecord.encoding(moved))) {
+        if (!Encoding.hasExternalBlocks(KeyRecord.encoding(newRecordAddress))) {
             return;
         }
-        int kind = KeyRecord.kind(moved);
-        long value = KeyRecord.valueAddress(moved);
-        if (!ExternalValues.isTooLargeForOneStep(kind, value)) {
-            moveValueInOneStep(kind, value);
-        } else if (KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
-            largeValueKeys.add(copyOfKey(moved));
+        int kind = KeyRecord.kind(newRecordAddress);
+        long valueAddress = KeyRecord.valueAddress(newRecordAddress);
+        if (!ExternalValues.isTooLargeForOneStep(kind, valueAddress)) {
+            moveValueInOneStep(kind, valueAddress);
+        } else if (KeyRecord.keyLength(newRecordAddress) <= DEFERRED_KEY_BYTES_MAX) {
+            keysOfDeferredLargeValues.add(copyOfKey(newRecordAddress));
         } else {
             databases.runAsLongLockHolder(
-                    KeyRecord.key(moved, new Slice()).slot(), () -> moveValueInOneStep(kind, value));
+                    KeyRecord.key(newRecordAddress, new Slice()).slot(), () -> moveValueInOneStep(kind, valueAddress));
         }
     }
 
-    private void moveValueInOneStep(int kind, long value) {
-        long position = 0;
+    private void moveValueInOneStep(int kind, long valueAddress) {
+        long resumePosition = 0;
         do {
-            position = ExternalValues.defrag(valueMover, kind, value, position);
-        } while (position != 0);
+            resumePosition = ExternalValues.defrag(valueMover, kind, valueAddress, resumePosition);
+        } while (resumePosition != 0);
     }
 
-    private Slice copyOfKey(long record) {
-        int length = KeyRecord.keyLength(record);
-        long copy = cache.allocate(length);
-        Memory.copy(KeyRecord.keyAddress(record), copy, length);
-        return new Slice().point(copy, length);
+    private Slice copyOfKey(long recordAddress) {
+        int length = KeyRecord.keyLength(recordAddress);
+        long copyAddress = slabCache.allocate(length);
+        Memory.copy(KeyRecord.keyAddress(recordAddress), copyAddress, length);
+        return new Slice().point(copyAddress, length);
     }
 
     private void moveLargeValueInSteps(int slot, Slice key, BooleanSupplier shouldStop) {
-        long position = 0;
+        long resumePosition = 0;
         int kind = 0;
         do {
             databases.locks().lock(slot);
             try {
-                long record = table.find(key);
+                long recordAddress = table.find(key);
                 // A position means nothing to a value of another kind, which the key may have by now.
-                if (record == 0 || (position != 0 && KeyRecord.kind(record) != kind)) {
+                if (recordAddress == 0 || (resumePosition != 0 && KeyRecord.kind(recordAddress) != kind)) {
                     break;
                 }
-                kind = KeyRecord.kind(record);
-                position = ExternalValues.defrag(valueMover, kind, KeyRecord.valueAddress(record), position);
+                kind = KeyRecord.kind(recordAddress);
+                resumePosition =
+                        ExternalValues.defrag(valueMover, kind, KeyRecord.valueAddress(recordAddress), resumePosition);
             } finally {
                 databases.locks().unlock(slot);
             }
             betweenStepsTask.run();
-        } while (position != 0 && !shouldStop.getAsBoolean());
-        cache.free(key.address(), key.length());
+        } while (resumePosition != 0 && !shouldStop.getAsBoolean());
+        slabCache.free(key.address(), key.length());
     }
 }

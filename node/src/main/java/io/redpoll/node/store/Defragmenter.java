@@ -22,7 +22,7 @@ import java.util.logging.Logger;
 /// up to a limit, but ends if there is more waste.
 public final class Defragmenter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Defragmenter.class.getName());
-    private static final long ROUND_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PAUSE_BETWEEN_ROUNDS_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int BACKOFF_FACTOR_MAX = 64;
 
     /// How long it works before it pauses.
@@ -35,10 +35,10 @@ public final class Defragmenter implements AutoCloseable {
     /// A region is emptied only if less than this share of it is in use.
     private static final double SPARSE_REGION_USAGE_MAX = 0.9;
 
-    private static final long ROUND_BYTES_MIN = 64 << 20;
+    private static final long EVACUATED_BYTES_PER_ROUND_MIN = 64 << 20;
 
     /// During replay, a round runs only if at least this much more is wasted than after the last one.
-    private static final long REPLAY_WASTE_BYTES_MIN = 8 << 20;
+    private static final long NEW_WASTE_FOR_ROUND_BYTES_MIN = 8 << 20;
 
     /// A replay may waste this much, or as much as it uses, even if there is no ceiling.
     private static final long WASTE_WITHOUT_CEILING_BYTES_MAX = 256L << 20;
@@ -48,23 +48,23 @@ public final class Defragmenter implements AutoCloseable {
 
     /// After a round that has freed much, a replay goes on for at least this share of the round's time, unless it is
     /// near the ceiling. Otherwise every few commands could cause a walk over all keys.
-    private static final double REPLAY_TIME_SHARE_MIN = 0.25;
+    private static final double REPLAY_PAUSE_TO_ROUND_RATIO = 0.25;
 
     private static final int CALLS_PER_WASTE_CHECK = 256;
 
     private final Keyspace keyspace;
     private final Slab slab;
     private final KeyspaceConfig config;
-    private final Runnable releaseCaches;
-    private final Consumer<Evacuation> moveOtherBlocks;
-    private final Thread thread;
+    private final Runnable releaseSlabCachesTask;
+    private final Consumer<Evacuation> nonKeyspaceBlockMover;
+    private final Thread defragThread;
 
     private volatile boolean isClosed;
     private volatile boolean isStatisticsResetRequested;
     private volatile boolean isPurgeRequested;
     private volatile Statistics statistics = Statistics.NONE;
     private volatile boolean isSleeping;
-    private volatile long sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS;
+    private volatile long sleepsUntilNs = System.nanoTime() + PAUSE_BETWEEN_ROUNDS_NS;
 
     /// The wasted bytes after the last round.
     private volatile long wasteAfterRoundBytes;
@@ -89,31 +89,31 @@ public final class Defragmenter implements AutoCloseable {
             long blocksNotMoved,
             long keysMoved,
             long keysNotMoved,
-            long totalNs,
-            long roundNs) {
+            long totalDurationNs,
+            long currentRoundDurationNs) {
         public static final Statistics NONE = new Statistics(0, 0, 0, 0, 0, 0, 0);
     }
 
-    /// @param releaseCaches a task that makes other threads free their [cached memory][Access#releaseCachedBlocks()]
-    ///     soon
-    /// @param moveOtherBlocks moves the blocks of the slab that belong to no key
+    /// @param releaseSlabCachesTask a task that makes other threads free their [cached
+    ///     memory][Access#releaseCachedBlocks()] soon
+    /// @param nonKeyspaceBlockMover moves the blocks of the slab that belong to no key
     public Defragmenter(
             Keyspace keyspace,
             Slab slab,
             KeyspaceConfig config,
-            Runnable releaseCaches,
-            Consumer<Evacuation> moveOtherBlocks) {
-        this.moveOtherBlocks = moveOtherBlocks;
+            Runnable releaseSlabCachesTask,
+            Consumer<Evacuation> nonKeyspaceBlockMover) {
+        this.nonKeyspaceBlockMover = nonKeyspaceBlockMover;
         this.keyspace = keyspace;
         this.slab = slab;
         this.config = config;
-        this.releaseCaches = releaseCaches;
-        this.thread = Thread.ofPlatform().name("defrag").daemon().unstarted(this::runBackgroundLoop);
+        this.releaseSlabCachesTask = releaseSlabCachesTask;
+        this.defragThread = Thread.ofPlatform().name("defrag").daemon().unstarted(this::runBackgroundLoop);
     }
 
     public void start() {
         keyspace.setReplicatedWriteListener(this::compactIfReplicaLacksMemory);
-        thread.start();
+        defragThread.start();
     }
 
     public Statistics statistics() {
@@ -134,16 +134,16 @@ public final class Defragmenter implements AutoCloseable {
         if (isSleeping
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNearCeiling() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isRoundDue()) {
-            LockSupport.unpark(thread);
+            LockSupport.unpark(defragThread);
         }
     }
 
     /// Returns empty regions to the system. If defragmentation is on, it then runs in the background, however little is
     /// wasted. From any thread.
-    public void purge() {
+    public void requestMemoryPurge() {
         slab.returnEmptyRegionsToOs();
         isPurgeRequested = true;
-        LockSupport.unpark(thread);
+        LockSupport.unpark(defragThread);
     }
 
     /// Defragments in the calling thread if the process has less memory left than is wasted, will soon swap, or
@@ -174,14 +174,14 @@ public final class Defragmenter implements AutoCloseable {
     private synchronized void compactDuringReplay(Keyspace replayKeyspace, Runnable releaseReplayCaches) {
         wasteAfterReplayRoundBytes = Math.min(wasteAfterReplayRoundBytes, slab.unusedBytesInSpans());
         long beganNs = System.nanoTime();
-        boolean mayRun = beganNs - nextReplayRoundAtNs >= 0
+        boolean mayRunRound = beganNs - nextReplayRoundAtNs >= 0
                 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNearCeiling());
-        if (needsRound(wasteAfterReplayRoundBytes) && mayRun) {
+        if (discardRegionsAndCheckWaste(wasteAfterReplayRoundBytes) && mayRunRound) {
             releaseReplayCaches.run();
             wasReplayRoundWorthwhile = runRound(replayKeyspace, true);
             long nowNs = System.nanoTime();
             nextReplayRoundAtNs =
-                    nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_TIME_SHARE_MIN : 1));
+                    nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_PAUSE_TO_ROUND_RATIO : 1));
             wasteAfterReplayRoundBytes = slab.unusedBytesInSpans();
         }
     }
@@ -199,23 +199,25 @@ public final class Defragmenter implements AutoCloseable {
 
     private synchronized void compactIfWasteHasGrown() {
         wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.unusedBytesInSpans());
-        if (needsRound(wasteAfterRoundBytes)) {
+        if (discardRegionsAndCheckWaste(wasteAfterRoundBytes)) {
             runRound();
             wasteAfterRoundBytes = slab.unusedBytesInSpans();
         }
     }
 
     /// Empty regions count as waste, but can be returned without a walk over all keys.
-    private boolean needsRound(long leftBytes) {
-        if (hasNewWaste(leftBytes) && System.nanoTime() - regionsDiscardedAtNs >= EMPTY_REGION_RETENTION_NS) {
+    private boolean discardRegionsAndCheckWaste(long wasteAfterLastRoundBytes) {
+        if (hasNewWaste(wasteAfterLastRoundBytes)
+                && System.nanoTime() - regionsDiscardedAtNs >= EMPTY_REGION_RETENTION_NS) {
             slab.returnEmptyRegionsToOs();
             regionsDiscardedAtNs = System.nanoTime();
         }
-        return hasNewWaste(leftBytes + slab.emptyRegionBytes());
+        return hasNewWaste(wasteAfterLastRoundBytes + slab.emptyRegionBytes());
     }
 
-    private boolean hasNewWaste(long leftBytes) {
-        return slab.unusedBytesInSpans() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.usedBytes() / 32);
+    private boolean hasNewWaste(long wasteAfterLastRoundBytes) {
+        return slab.unusedBytesInSpans() - wasteAfterLastRoundBytes
+                >= Math.max(NEW_WASTE_FOR_ROUND_BYTES_MIN, slab.usedBytes() / 32);
     }
 
     private void runBackgroundLoop() {
@@ -233,7 +235,7 @@ public final class Defragmenter implements AutoCloseable {
                     backoffFactor = 1;
                 }
                 wasteAfterRoundBytes = slab.unusedBytesInSpans();
-                sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS * backoffFactor;
+                sleepsUntilNs = System.nanoTime() + PAUSE_BETWEEN_ROUNDS_NS * backoffFactor;
             }
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "Active defragmentation has failed and is off until a restart", e);
@@ -258,104 +260,108 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// @param isForReplay whether a replay waits for it, so that it runs without pauses, whatever is configured
-    private synchronized boolean runRound(Keyspace walked, boolean isForReplay) {
+    private synchronized boolean runRound(Keyspace targetKeyspace, boolean isForReplay) {
         boolean isUrgent = isForReplay || isShortOfMemory();
         if (isUrgent) {
             slab.returnEmptyRegionsToOs();
             NativeHeap.trim();
         }
-        releaseCaches.run();
-        var sparse = slab.beginEvacuation(SPARSE_REGION_USAGE_MAX, Math.max(ROUND_BYTES_MIN, slab.usedBytes() / 8));
-        boolean worthwhile = sparse != null && runEvacuation(walked, sparse, isForReplay, isUrgent);
+        releaseSlabCachesTask.run();
+        var sparseRegions = slab.beginEvacuation(
+                SPARSE_REGION_USAGE_MAX, Math.max(EVACUATED_BYTES_PER_ROUND_MIN, slab.usedBytes() / 8));
+        boolean wasWorthwhile =
+                sparseRegions != null && tryEmptyRegions(targetKeyspace, sparseRegions, isForReplay, isUrgent);
         slab.returnEmptyRegionsToOs();
-        if (!worthwhile && isUrgent) {
+        if (!wasWorthwhile && isUrgent) {
             slab.returnFreePagesToOs();
         }
-        worthwhile |= !isForReplay && swapDataToFiles();
-        if (!worthwhile) {
+        wasWorthwhile |= !isForReplay && swapDataToFiles();
+        if (!wasWorthwhile) {
             backoffFactor = Math.min(backoffFactor * 2, BACKOFF_FACTOR_MAX);
         }
-        return worthwhile;
+        return wasWorthwhile;
     }
 
     /// Moves some data into files if the process is at its memory limit; returns whether that emptied regions.
     private boolean swapDataToFiles() {
-        var resident = slab.beginSwapOut();
-        if (resident == null) {
+        var regionsToSwapOut = slab.beginSwapOut();
+        if (regionsToSwapOut == null) {
             return false;
         }
-        releaseCaches.run();
-        boolean worthwhile = runEvacuation(keyspace, resident, false, true);
+        releaseSlabCachesTask.run();
+        boolean wasWorthwhile = tryEmptyRegions(keyspace, regionsToSwapOut, false, true);
         slab.returnEmptyRegionsToOs();
-        return worthwhile;
+        return wasWorthwhile;
     }
 
     /// Runs an evacuation to its end; returns whether most of its regions are empty.
-    private boolean runEvacuation(Keyspace walked, Evacuation evacuation, boolean isForReplay, boolean isUrgent) {
-        long began = System.nanoTime();
-        workResumedAtNs = began;
-        var access = walked.openAccess();
-        var freed = slab.openThreadCache();
-        int emptied;
+    private boolean tryEmptyRegions(
+            Keyspace targetKeyspace, Evacuation evacuation, boolean isForReplay, boolean isUrgent) {
+        long beganNs = System.nanoTime();
+        workResumedAtNs = beganNs;
+        var access = targetKeyspace.openAccess();
+        var oldBlockCache = slab.openThreadCache();
+        int emptiedRegionCount;
         try {
-            var walk = access.newDefragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
-            moveOtherBlocks.accept(evacuation);
-            walk.run(() -> isClosed || !(config.defragConfig().isEnabled() || isUrgent));
-            addToStatistics(walk, System.nanoTime() - began);
+            var walk = access.newDefragWalk(
+                    oldBlockCache, evacuation, isForReplay ? () -> {} : () -> pauseToLimitCpuUse(beganNs));
+            nonKeyspaceBlockMover.accept(evacuation);
+            walk.defragAllDatabases(() -> isClosed || !(config.defragConfig().isEnabled() || isUrgent));
+            addToStatistics(walk, System.nanoTime() - beganNs);
         } finally {
-            freed.close();
+            oldBlockCache.close();
             access.close();
-            emptied = evacuation.endAndCountEmptiedRegions();
+            emptiedRegionCount = evacuation.endAndCountEmptiedRegions();
         }
         LOG.log(Level.FINE, "Active defragmentation has freed {0} of {1} memory regions", new Object[] {
-            emptied, evacuation.regionCount()
+            emptiedRegionCount, evacuation.regionCount()
         });
-        return emptied > evacuation.regionCount() / 2;
+        return emptiedRegionCount > evacuation.regionCount() / 2;
     }
 
     /// Pauses between two steps, to stay below the configured share of the processor.
-    private void throttle(long beganNs) {
-        long now = System.nanoTime();
-        long worked = Math.min(now - workResumedAtNs, WORK_COUNTED_PER_PAUSE_NS_MAX);
-        if (worked < WORK_SLICE_NS) {
+    private void pauseToLimitCpuUse(long beganNs) {
+        long nowNs = System.nanoTime();
+        long workedNs = Math.min(nowNs - workResumedAtNs, WORK_COUNTED_PER_PAUSE_NS_MAX);
+        if (workedNs < WORK_SLICE_NS) {
             return;
         }
-        int percent = isShortOfMemory()
+        int cpuPercent = isShortOfMemory()
                 ? 100
                 : config.defragConfig()
                         .cpuEffortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
-        var before = statistics;
+        var previousStatistics = statistics;
         statistics = new Statistics(
-                percent,
-                before.blocksMoved(),
-                before.blocksNotMoved(),
-                before.keysMoved(),
-                before.keysNotMoved(),
-                before.totalNs(),
-                now - beganNs);
-        LockSupport.parkNanos(this, worked * (100 - percent) / percent);
+                cpuPercent,
+                previousStatistics.blocksMoved(),
+                previousStatistics.blocksNotMoved(),
+                previousStatistics.keysMoved(),
+                previousStatistics.keysNotMoved(),
+                previousStatistics.totalDurationNs(),
+                nowNs - beganNs);
+        LockSupport.parkNanos(this, workedNs * (100 - cpuPercent) / cpuPercent);
         workResumedAtNs = System.nanoTime();
     }
 
     private void addToStatistics(DefragWalk walk, long tookNs) {
-        var before = isStatisticsResetRequested ? Statistics.NONE : statistics;
+        var previousStatistics = isStatisticsResetRequested ? Statistics.NONE : statistics;
         isStatisticsResetRequested = false;
         statistics = new Statistics(
                 0,
-                before.blocksMoved() + walk.blocksMoved(),
-                before.blocksNotMoved() + walk.blocksNotMoved(),
-                before.keysMoved() + walk.keysMoved(),
-                before.keysNotMoved() + walk.keysNotMoved(),
-                before.totalNs() + tookNs,
+                previousStatistics.blocksMoved() + walk.blocksMoved(),
+                previousStatistics.blocksNotMoved() + walk.blocksNotMoved(),
+                previousStatistics.keysMoved() + walk.keysMoved(),
+                previousStatistics.keysNotMoved() + walk.keysNotMoved(),
+                previousStatistics.totalDurationNs() + tookNs,
                 0);
     }
 
     @Override
     public void close() {
         isClosed = true;
-        LockSupport.unpark(thread);
+        LockSupport.unpark(defragThread);
         try {
-            thread.join();
+            defragThread.join();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

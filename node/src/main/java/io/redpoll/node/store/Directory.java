@@ -17,71 +17,72 @@ final class Directory {
 
     private Directory() {}
 
-    static boolean isDirectory(long directory) {
-        return (directory & DIRECTORY_TAG_BIT) != 0;
+    static boolean isDirectory(long directoryWord) {
+        return (directoryWord & DIRECTORY_TAG_BIT) != 0;
     }
 
-    static int depth(long directory) {
-        return (int) (directory >>> DEPTH_SHIFT) & 63;
+    static int depth(long directoryWord) {
+        return (int) (directoryWord >>> DEPTH_SHIFT) & 63;
     }
 
     /// Address of the entry for a hash.
-    static long entryAddress(long directory, long hash) {
-        return address(directory) + ((hash >>> -depth(directory)) << 3);
+    static long entryAddress(long directoryWord, long hash) {
+        return address(directoryWord) + ((hash >>> -depth(directoryWord)) << 3);
     }
 
     /// A directory of two segments.
-    static long createWithTwoSegments(SlabCache cache, long low, long high) {
+    static long createWithTwoSegments(SlabCache cache, long lowSegmentWord, long highSegmentWord) {
         long address = cache.allocate(bytesForDepth(1));
-        Memory.putLong(address, low);
-        Memory.putLong(address + 8, high);
-        return encodeWord(address, 1);
+        Memory.putLong(address, lowSegmentWord);
+        Memory.putLong(address + 8, highSegmentWord);
+        return encodeDirectoryWord(address, 1);
     }
 
     /// Copies the directory to one with twice as many entries, and frees the old one.
-    static long doubleSize(SlabCache cache, long directory) {
-        int depth = depth(directory);
-        long from = address(directory);
-        long to = cache.allocate(bytesForDepth(depth + 1));
+    static long doubleSize(SlabCache cache, long directoryWord) {
+        int depth = depth(directoryWord);
+        long oldAddress = address(directoryWord);
+        long newAddress = cache.allocate(bytesForDepth(depth + 1));
         for (long i = 0; i < 1L << depth; i++) {
-            long segment = Memory.getLong(from + i * 8);
-            Memory.putLong(to + i * 16, segment);
-            Memory.putLong(to + i * 16 + 8, segment);
+            long segmentWord = Memory.getLong(oldAddress + i * 8);
+            Memory.putLong(newAddress + i * 16, segmentWord);
+            Memory.putLong(newAddress + i * 16 + 8, segmentWord);
         }
-        free(cache, directory);
-        return encodeWord(to, depth + 1);
+        free(cache, directoryWord);
+        return encodeDirectoryWord(newAddress, depth + 1);
     }
 
     /// Writes a segment into all entries that match its prefix.
-    static void putSegment(long directory, long segment) {
-        long first = entryAddress(directory, Segment.hashPrefix(segment));
-        long copies = 1L << (depth(directory) - Segment.depth(segment));
-        for (long i = 0; i < copies; i++) {
-            Memory.putLong(first + i * 8, segment);
+    static void putSegment(long directoryWord, long segmentWord) {
+        long firstEntryAddress = entryAddress(directoryWord, Segment.hashPrefix(segmentWord));
+        long entryCount = 1L << (depth(directoryWord) - Segment.depth(segmentWord));
+        for (long i = 0; i < entryCount; i++) {
+            Memory.putLong(firstEntryAddress + i * 8, segmentWord);
         }
     }
 
     /// Like [Segment#defrag(BlockMover, long)].
-    static long defrag(BlockMover mover, long directory) {
-        return encodeWord(
-                mover.moveIfEvacuating(address(directory), bytesForDepth(depth(directory))), depth(directory));
+    static long defrag(BlockMover mover, long directoryWord) {
+        return encodeDirectoryWord(
+                mover.moveIfEvacuating(address(directoryWord), bytesForDepth(depth(directoryWord))),
+                depth(directoryWord));
     }
 
-    static void free(SlabCache cache, long directory) {
-        cache.free(address(directory), bytesForDepth(depth(directory)));
+    static void free(SlabCache cache, long directoryWord) {
+        cache.free(address(directoryWord), bytesForDepth(depth(directoryWord)));
     }
 
-    private static long encodeWord(long address, int depth) {
+    private static long encodeDirectoryWord(long address, int depth) {
         return ((long) depth << DEPTH_SHIFT) | address | DIRECTORY_TAG_BIT;
     }
 
-    private static long address(long directory) {
-        return directory & Segment.ADDRESS_MASK;
+    private static long address(long directoryWord) {
+        return directoryWord & Segment.ADDRESS_MASK;
     }
 
     /// The size of a directory in bytes, computed from its word.
-    static long blockBytes(long directory) {
-        return SizeClass.roundUpToBlockBytes(bytesForDepth(depth(directory)));
+    static long blockBytes(long directoryWord) {
+        return SizeClass.roundUpToBlockBytes(bytesForDepth(depth(directoryWord)));
     }
 
     private static long bytesForDepth(int depth) {

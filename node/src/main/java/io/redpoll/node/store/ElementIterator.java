@@ -21,20 +21,20 @@ public final class ElementIterator {
     private final ListpackText nameDecoder = new ListpackText();
     private final ListpackText valueDecoder = new ListpackText();
     private final Slice reusedSlice = new Slice();
-    private final Slice fieldValue = new Slice();
-    private final StreamContent stream = new StreamContent();
+    private final Slice fieldValueView = new Slice();
+    private final StreamContent streamContent = new StreamContent();
 
     private int type = Type.NONE;
     private long valueAddress;
     private int encoding;
     private long nowMs;
     private boolean hasExpiredFields;
-    private int count;
-    private boolean hasBegun;
+    private int elementCount;
+    private boolean hasIterationBegun;
 
     // The current position: an entry of a listpack, a member's record, or an index in an intset.
     private long currentAddress;
-    private int index;
+    private int currentIndex;
 
     // The position in a long list.
     private final ListCursor listCursor = new ListCursor();
@@ -43,7 +43,7 @@ public final class ElementIterator {
     private final TreeCursor treeCursor = new TreeCursor();
 
     // The position in a table: the next cell, the end of its segment, and where the next segment begins.
-    private long root;
+    private long tableOrTreeRoot;
     private long nextCellAddress;
     private long cellsEndAddress;
     private long nextSegmentPosition;
@@ -69,42 +69,42 @@ public final class ElementIterator {
         hasExpiredFields = false;
         type = Encoding.typeOfKind(kind);
         encoding = Encoding.encodingOfKind(kind);
-        hasBegun = false;
+        hasIterationBegun = false;
         batchRecords = null;
         batchElementsLeft = Long.MAX_VALUE;
         currentAddress = valueAddress;
         switch (encoding) {
-            case Encoding.LISTPACK -> count = Listpack.count(valueAddress) / entriesPerElement();
+            case Encoding.LISTPACK -> elementCount = Listpack.count(valueAddress) / entriesPerElement();
             case Encoding.INTSET -> {
-                count = Intset.count(valueAddress);
-                index = -1;
+                elementCount = Intset.count(valueAddress);
+                currentIndex = -1;
             }
             case Encoding.SKIPLIST -> {
-                count = MemberTable.count(valueAddress);
-                root = ScoredTable.treeRoot(valueAddress);
+                elementCount = MemberTable.count(valueAddress);
+                tableOrTreeRoot = ScoredTable.treeRoot(valueAddress);
             }
             case Encoding.TABLE -> openTable();
             case Encoding.TABLE_WITH_EXPIRY -> {
                 openTable();
                 hasExpiredFields = FieldTimes.earliest(valueAddress) <= nowMs;
                 if (hasExpiredFields) {
-                    count -= FieldTimes.countExpired(valueAddress, nowMs);
+                    elementCount -= FieldTimes.countExpired(valueAddress, nowMs);
                 }
             }
             case Encoding.QUICKLIST -> {
-                count = (int) Math.min(ChunkChain.elementCount(valueAddress), Integer.MAX_VALUE);
+                elementCount = (int) Math.min(ChunkChain.elementCount(valueAddress), Integer.MAX_VALUE);
                 listCursor.open(kind, valueAddress);
             }
-            case Encoding.STREAM -> count = (int) stream().length();
-            case Encoding.MODULE -> count = 0;
+            case Encoding.STREAM -> elementCount = (int) stream().length();
+            case Encoding.MODULE -> elementCount = 0;
             default -> throw new AssertionError("no elements are known of encoding " + encoding);
         }
         return this;
     }
 
     private void openTable() {
-        count = MemberTable.count(valueAddress);
-        root = MemberTable.root(valueAddress);
+        elementCount = MemberTable.count(valueAddress);
+        tableOrTreeRoot = MemberTable.root(valueAddress);
         nextCellAddress = 0;
         cellsEndAddress = 0;
         nextSegmentPosition = 0;
@@ -115,49 +115,52 @@ public final class ElementIterator {
         if (batchRecords == null) {
             open(Encoding.kind(type, encoding), valueAddress, nowMs);
         } else {
-            index = -1;
+            currentIndex = -1;
         }
     }
 
     /// Whether the value takes more memory than this outside its key's record. Exact, because a sample would miss a few
-    /// large elements. The time is proportional to `bytes` at most.
-    public boolean isLargerThan(long bytes) {
-        return ExternalValues.isLargerThan(Encoding.kind(type, encoding), valueAddress, bytes);
+    /// large elements. The time is proportional to `limitBytes` at most.
+    public boolean isLargerThan(long limitBytes) {
+        return ExternalValues.isLargerThan(Encoding.kind(type, encoding), valueAddress, limitBytes);
     }
 
     /// Limits the iteration to some elements, before it begins. The value must not be packed or a stream.
     /// It may change between two parts. A list is divided by index. Other values are divided by the hashes
     /// of their members' names, so no member changes its part.
     ///
-    /// @param from 0 for the first part, then the result of the previous call
-    /// @param bytes the part ends soon after its elements have this size
+    /// @param startPosition 0 for the first part, then the result of the previous call
+    /// @param batchBytesMax the part ends soon after its elements have this size
     /// @return the start of the next part; 0 if this is the last one
-    public long limitToBatch(long from, int bytes) {
-        return encoding == Encoding.QUICKLIST ? limitToListBatch(from, bytes) : limitToTableBatch(from, bytes);
+    public long limitToBatch(long startPosition, int batchBytesMax) {
+        return encoding == Encoding.QUICKLIST
+                ? limitToListBatch(startPosition, batchBytesMax)
+                : limitToTableBatch(startPosition, batchBytesMax);
     }
 
-    private long limitToListBatch(long from, int bytes) {
+    private long limitToListBatch(long startIndex, int batchBytesMax) {
         batchElementsLeft = 0;
-        boolean hasMore = listCursor.seek(from);
-        for (long size = 0; hasMore && size < bytes; hasMore = listCursor.next()) {
-            size += Long.BYTES + nameDecoder.ofEntry(listCursor.entryAddress).length();
+        boolean hasMore = listCursor.seek(startIndex);
+        for (long batchBytes = 0; hasMore && batchBytes < batchBytesMax; hasMore = listCursor.next()) {
+            batchBytes +=
+                    Long.BYTES + nameDecoder.ofEntry(listCursor.entryAddress).length();
             batchElementsLeft++;
         }
-        hasBegun = from > 0 && listCursor.seek(from - 1);
-        return hasMore ? from + batchElementsLeft : 0;
+        hasIterationBegun = startIndex > 0 && listCursor.seek(startIndex - 1);
+        return hasMore ? startIndex + batchElementsLeft : 0;
     }
 
-    private long limitToTableBatch(long from, int bytes) {
+    private long limitToTableBatch(long startPosition, int batchBytesMax) {
         var records = LongStream.builder();
-        long[] size = {0};
-        long next = new SegmentScan().scanBatch(MemberTable.root(valueAddress), from, 1, record -> {
+        long[] batchBytes = {0};
+        long nextPosition = new SegmentScan().scanBatch(MemberTable.root(valueAddress), startPosition, 1, record -> {
             records.add(record);
-            size[0] += MemberRecord.bytes(record);
-            return size[0] >= bytes;
+            batchBytes[0] += MemberRecord.bytes(record);
+            return batchBytes[0] >= batchBytesMax;
         });
         batchRecords = records.build().toArray();
-        index = -1;
-        return next;
+        currentIndex = -1;
+        return nextPosition;
     }
 
     /// The type of the value, one of the numbers in [Type].
@@ -177,7 +180,7 @@ public final class ElementIterator {
 
     /// The content of a stream, whose entries have an iterator of their own.
     public StreamContent stream() {
-        return stream.open(valueAddress);
+        return streamContent.open(valueAddress);
     }
 
     /// The type of a value that has no elements, but a [root][#moduleRoot()]; null for the other types.
@@ -196,46 +199,48 @@ public final class ElementIterator {
 
     /// Number of elements.
     public int count() {
-        return count;
+        return elementCount;
     }
 
     /// Like [#count()], but also right for a list that has more elements than an `int` can count.
     public long exactCount() {
-        return encoding == Encoding.QUICKLIST ? ChunkChain.elementCount(valueAddress) : count;
+        return encoding == Encoding.QUICKLIST ? ChunkChain.elementCount(valueAddress) : elementCount;
     }
 
     /// Continues to the next element; false at the end.
     public boolean next() {
         if (encoding == Encoding.LISTPACK) {
-            if (hasBegun) {
+            if (hasIterationBegun) {
                 for (int i = 0; i < entriesPerElement() && currentAddress != 0; i++) {
                     currentAddress = Listpack.next(currentAddress);
                 }
             } else {
                 currentAddress = Listpack.first(currentAddress);
             }
-            hasBegun = true;
+            hasIterationBegun = true;
             return currentAddress != 0;
         }
         if (encoding == Encoding.INTSET) {
-            return ++index < count;
+            return ++currentIndex < elementCount;
         }
         if (batchRecords != null) {
-            currentAddress = ++index < batchRecords.length ? batchRecords[index] : 0;
+            currentAddress = ++currentIndex < batchRecords.length ? batchRecords[currentIndex] : 0;
             return currentAddress != 0;
         }
         if (encoding == Encoding.QUICKLIST) {
-            boolean found = batchElementsLeft-- > 0 && (hasBegun ? listCursor.next() : listCursor.beginIteration(true));
-            hasBegun = true;
+            boolean hasElement = batchElementsLeft-- > 0
+                    && (hasIterationBegun ? listCursor.next() : listCursor.beginIteration(true));
+            hasIterationBegun = true;
             currentAddress = listCursor.entryAddress;
-            return found;
+            return hasElement;
         }
         return encoding == Encoding.SKIPLIST ? nextInTree() : nextInTable();
     }
 
     private boolean nextInTree() {
-        boolean hasMember = hasBegun ? treeCursor.next() : CountedTree.seekFirstEntry(root, treeCursor);
-        hasBegun = true;
+        boolean hasMember =
+                hasIterationBegun ? treeCursor.next() : CountedTree.seekFirstEntry(tableOrTreeRoot, treeCursor);
+        hasIterationBegun = true;
         currentAddress = hasMember ? treeCursor.item() : 0;
         return hasMember;
     }
@@ -248,7 +253,7 @@ public final class ElementIterator {
         } else {
             currentAddress = Listpack.seek(currentAddress, index);
         }
-        hasBegun = true;
+        hasIterationBegun = true;
     }
 
     /// How many entries of a listpack belong to one element.
@@ -265,14 +270,14 @@ public final class ElementIterator {
                     return true;
                 }
             }
-            if (root == 0 || (hasBegun && nextSegmentPosition == 0)) {
+            if (tableOrTreeRoot == 0 || (hasIterationBegun && nextSegmentPosition == 0)) {
                 return false;
             }
-            hasBegun = true;
-            long segment = SegmentedHashTable.segmentAt(root, nextSegmentPosition);
-            nextCellAddress = Segment.bucketAddress(segment, 0);
-            cellsEndAddress = nextCellAddress + Segment.totalBucketBytes(Segment.bucketCount(segment));
-            nextSegmentPosition = Segment.endPosition(segment);
+            hasIterationBegun = true;
+            long segmentWord = SegmentedHashTable.segmentAt(tableOrTreeRoot, nextSegmentPosition);
+            nextCellAddress = Segment.bucketAddress(segmentWord, 0);
+            cellsEndAddress = nextCellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+            nextSegmentPosition = Segment.endPosition(segmentWord);
         }
     }
 
@@ -280,7 +285,7 @@ public final class ElementIterator {
     public Slice elementName() {
         return switch (encoding) {
             case Encoding.LISTPACK, Encoding.QUICKLIST -> nameDecoder.ofEntry(currentAddress);
-            case Encoding.INTSET -> nameDecoder.ofNumber(Intset.at(currentAddress, index));
+            case Encoding.INTSET -> nameDecoder.ofNumber(Intset.at(currentAddress, currentIndex));
             default -> MemberRecord.name(currentAddress, reusedSlice);
         };
     }
@@ -294,7 +299,7 @@ public final class ElementIterator {
     public Slice fieldValue() {
         return encoding == Encoding.LISTPACK
                 ? valueDecoder.ofEntry(Listpack.next(currentAddress))
-                : MemberRecord.value(currentAddress, fieldValue);
+                : MemberRecord.value(currentAddress, fieldValueView);
     }
 
     /// Whether the value is a hash of which some fields expire.
@@ -320,11 +325,11 @@ public final class ElementIterator {
         if (encoding == Encoding.SKIPLIST) {
             return MemberTree.score(currentAddress);
         }
-        long entry = Listpack.next(currentAddress);
-        if (Listpack.isNumber(entry)) {
-            return Listpack.number(entry);
+        long scoreEntryAddress = Listpack.next(currentAddress);
+        if (Listpack.isNumber(scoreEntryAddress)) {
+            return Listpack.number(scoreEntryAddress);
         }
-        Listpack.string(entry, reusedSlice);
+        Listpack.string(scoreEntryAddress, reusedSlice);
         return Doubles.parse(reusedSlice.address(), reusedSlice.length());
     }
 }

@@ -16,23 +16,23 @@ final class Eviction {
     private static final int FAILED_ATTEMPTS_MAX = 1000;
 
     /// Finding no key at all counts as this many failed attempts. It is repeated, because counts change meanwhile.
-    private static final int NO_KEY_FOUND_PENALTY = FAILED_ATTEMPTS_MAX / 4;
+    private static final int FAILURES_PER_EMPTY_DATABASE = FAILED_ATTEMPTS_MAX / 4;
 
     private static final int RANDOM_TRIES_MAX = 16;
     private static final int EVICTIONS_PER_DEADLINE_CHECK = 16;
-    private static final long TENACITY_STEP_NS = 50_000;
-    private static final long FOREVER_NS = Long.MAX_VALUE / 2;
+    private static final long NS_PER_TENACITY_UNIT = 50_000;
+    private static final long NO_TIME_LIMIT_NS = Long.MAX_VALUE / 2;
 
     /// Near the ceiling, a run ends after this many bytes of keys, so that the journal can apply back-pressure.
-    private static final int EVICTED_KEY_BYTES_MAX = 1 << 20;
+    private static final int EVICTED_NAME_BYTES_PER_RUN_MAX = 1 << 20;
 
     private final Databases databases;
-    private final EvictionLimit limit;
+    private final EvictionLimit evictionLimit;
     private final KeyspaceConfig config;
     private final RecordAccess access;
     private final KeyTable table;
     private final SplittableRandom random = new SplittableRandom();
-    private long evictedKeyBytes;
+    private long evictedKeyNameBytes;
 
     /// About the number of keys in the largest slot.
     private int keysInLargestSlot;
@@ -43,9 +43,9 @@ final class Eviction {
     /// A slot whose keys the last run could not evict because a slow command has locked it; -1 if it met none.
     private int slotLockedBySlowCommand = -1;
 
-    Eviction(Databases databases, EvictionLimit limit, KeyspaceConfig config, RecordAccess access) {
+    Eviction(Databases databases, EvictionLimit evictionLimit, KeyspaceConfig config, RecordAccess access) {
         this.databases = databases;
-        this.limit = limit;
+        this.evictionLimit = evictionLimit;
         this.config = config;
         this.access = access;
         this.table = access.table();
@@ -64,92 +64,96 @@ final class Eviction {
     private long timeLimitNs() {
         int tenacity = config.evictionTenacity();
         if (tenacity == KeyspaceConfig.EVICTION_TENACITY_MAX) {
-            return FOREVER_NS;
+            return NO_TIME_LIMIT_NS;
         }
         return tenacity <= KeyspaceConfig.EVICTION_TENACITY_DEFAULT
-                ? tenacity * TENACITY_STEP_NS
+                ? tenacity * NS_PER_TENACITY_UNIT
                 : (long) (KeyspaceConfig.EVICTION_TENACITY_DEFAULT
-                        * TENACITY_STEP_NS
+                        * NS_PER_TENACITY_UNIT
                         * Math.pow(1.15, tenacity - KeyspaceConfig.EVICTION_TENACITY_DEFAULT));
     }
 
     /// Like [#evictUntilBelowLimit()], but without a time limit.
     boolean evictWithoutDeadline() {
-        return evictUntilBelowLimit(System.nanoTime() + FOREVER_NS);
+        return evictUntilBelowLimit(System.nanoTime() + NO_TIME_LIMIT_NS);
     }
 
     private boolean evictUntilBelowLimit(long deadlineNs) {
         var policy = config.policy();
-        int before = access.database();
-        int failures = policy == EvictionPolicy.NOEVICTION ? FAILED_ATTEMPTS_MAX : 0;
-        int evicted = 0;
-        evictedKeyBytes = 0;
+        int originalDatabase = access.database();
+        int failedAttempts = policy == EvictionPolicy.NOEVICTION ? FAILED_ATTEMPTS_MAX : 0;
+        int evictedCount = 0;
+        evictedKeyNameBytes = 0;
         sawBrieflyLockedSlot = false;
         slotLockedBySlowCommand = -1;
         access.beginCommand(chooseDatabase(policy), access.nowMs());
-        while (failures < FAILED_ATTEMPTS_MAX && limit.isExceededByExactCount() && !access.needsBackPressure()) {
-            int slot =
-                    chooseSlot(policy.onlyVolatile() ? table.database().volatileKeyCounts : table.database().keyCounts);
-            if (slot >= 0 && evictOne(slot, policy)) {
-                failures = 0;
+        while (failedAttempts < FAILED_ATTEMPTS_MAX
+                && evictionLimit.isExceededByExactCount()
+                && !access.needsBackPressure()) {
+            int slot = chooseSlot(
+                    policy.onlyVolatile()
+                            ? table.database().volatileKeyCountsBySlot
+                            : table.database().keyCountsBySlot);
+            if (slot >= 0 && tryEvictOneKey(slot, policy)) {
+                failedAttempts = 0;
                 sawBrieflyLockedSlot = false;
-                evicted++;
-                if (evictedKeyBytes > EVICTED_KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNearCeiling()) {
+                evictedCount++;
+                if (evictedKeyNameBytes > EVICTED_NAME_BYTES_PER_RUN_MAX && MemoryCeiling.PROCESS.isNearCeiling()) {
                     break;
                 }
-                boolean mayBeLate =
-                        evicted % EVICTIONS_PER_DEADLINE_CHECK == 0 || table.isSnapshotRunning(); // which copies values
-                if (mayBeLate && System.nanoTime() - deadlineNs > 0) {
+                boolean isDeadlineCheckDue = evictedCount % EVICTIONS_PER_DEADLINE_CHECK == 0
+                        || table.isSnapshotRunning(); // which copies values
+                if (isDeadlineCheckDue && System.nanoTime() - deadlineNs > 0) {
                     break;
                 }
             } else {
-                failures += slot < 0 ? NO_KEY_FOUND_PENALTY : 1;
+                failedAttempts += slot < 0 ? FAILURES_PER_EMPTY_DATABASE : 1;
                 // Choose another database only rarely, because that counts all of them.
-                if (failures < FAILED_ATTEMPTS_MAX && (slot < 0 || failures % RANDOM_TRIES_MAX == 1)) {
+                if (failedAttempts < FAILED_ATTEMPTS_MAX && (slot < 0 || failedAttempts % RANDOM_TRIES_MAX == 1)) {
                     access.beginCommand(chooseDatabase(policy), access.nowMs());
                 }
             }
         }
-        access.beginCommand(before, access.nowMs());
-        return failures < FAILED_ATTEMPTS_MAX || sawBrieflyLockedSlot || !limit.isExceededByExactCount();
+        access.beginCommand(originalDatabase, access.nowMs());
+        return failedAttempts < FAILED_ATTEMPTS_MAX || sawBrieflyLockedSlot || !evictionLimit.isExceededByExactCount();
     }
 
     /// Chooses a database at random, in proportion to the number of keys that can be evicted. If only one is in use, it
     /// is chosen without counting.
     private int chooseDatabase(EvictionPolicy policy) {
-        int present = 0;
-        int chosen = access.database();
+        int existingDatabaseCount = 0;
+        int chosenDatabase = access.database();
         for (int number = 0; number < databases.count(); number++) {
             if (databases.getIfPresent(number) != null) {
-                present++;
-                chosen = number;
+                existingDatabaseCount++;
+                chosenDatabase = number;
             }
         }
-        return present == 1 ? chosen : chooseWeightedDatabase(policy);
+        return existingDatabaseCount == 1 ? chosenDatabase : chooseWeightedDatabase(policy);
     }
 
     private int chooseWeightedDatabase(EvictionPolicy policy) {
-        long seen = 0;
-        int chosen = access.database();
+        long keysSoFar = 0;
+        int chosenDatabase = access.database();
         for (int number = 0; number < databases.count(); number++) {
-            long size = evictableKeys(number, policy);
-            seen += size;
-            if (size > 0 && random.nextLong(seen) < size) {
-                chosen = number;
+            long evictableCount = evictableKeyCount(number, policy);
+            keysSoFar += evictableCount;
+            if (evictableCount > 0 && random.nextLong(keysSoFar) < evictableCount) {
+                chosenDatabase = number;
             }
         }
-        return chosen;
+        return chosenDatabase;
     }
 
-    private long evictableKeys(int number, EvictionPolicy policy) {
-        var database = databases.getIfPresent(number);
+    private long evictableKeyCount(int databaseNumber, EvictionPolicy policy) {
+        var database = databases.getIfPresent(databaseNumber);
         if (database == null) {
             return 0;
         }
         return policy.onlyVolatile() ? database.volatileKeyCount() : database.keyCount();
     }
 
-    private boolean evictOne(int slot, EvictionPolicy policy) {
+    private boolean tryEvictOneKey(int slot, EvictionPolicy policy) {
         if (!databases.locks().tryLock(slot)) {
             sawBrieflyLockedSlot |= !databases.locks().isHeldForLong(slot);
             return false;
@@ -157,7 +161,7 @@ final class Eviction {
         try {
             // The search for a slot may have taken long, so the limit is checked again, and last.
             return !databases.isExemptFromRemoval(slot)
-                    && limit.isExceededByExactCount()
+                    && evictionLimit.isExceededByExactCount()
                     && evictFromLockedSlot(slot, policy);
         } finally {
             databases.locks().unlock(slot);
@@ -168,35 +172,35 @@ final class Eviction {
     /// the same number of keys, a few tries find one; otherwise all slots are counted.
     ///
     /// Other threads change the counts meanwhile: keys may be deleted after they were counted.
-    int chooseSlot(SlotCounts counts) {
+    int chooseSlot(SlotCounts keyCounts) {
         for (int tries = 0; tries < RANDOM_TRIES_MAX; tries++) {
             int slot = random.nextInt(HashSlot.COUNT);
-            keysInLargestSlot = Math.max(keysInLargestSlot, counts.get(slot));
-            if (keysInLargestSlot > 0 && random.nextInt(keysInLargestSlot) < counts.get(slot)) {
+            keysInLargestSlot = Math.max(keysInLargestSlot, keyCounts.get(slot));
+            if (keysInLargestSlot > 0 && random.nextInt(keysInLargestSlot) < keyCounts.get(slot)) {
                 return slot;
             }
         }
-        long size = 0;
+        long evictableCount = 0;
         keysInLargestSlot = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            size += evictableKeysInSlot(counts, slot);
-            keysInLargestSlot = Math.max(keysInLargestSlot, counts.get(slot));
+            evictableCount += evictableKeysInSlot(keyCounts, slot);
+            keysInLargestSlot = Math.max(keysInLargestSlot, keyCounts.get(slot));
         }
-        long left = size == 0 ? 0 : random.nextLong(size);
-        int chosen = -1;
-        for (int slot = 0; slot < HashSlot.COUNT && left >= 0; slot++) {
-            int count = evictableKeysInSlot(counts, slot);
+        long keysToSkip = evictableCount == 0 ? 0 : random.nextLong(evictableCount);
+        int chosenSlot = -1;
+        for (int slot = 0; slot < HashSlot.COUNT && keysToSkip >= 0; slot++) {
+            int count = evictableKeysInSlot(keyCounts, slot);
             if (count > 0) {
-                chosen = slot;
+                chosenSlot = slot;
             }
-            left -= count;
+            keysToSkip -= count;
         }
-        return chosen;
+        return chosenSlot;
     }
 
     /// The keys of a slot, or 0 if none can be evicted soon. Choosing such a slot would only repeat the search.
-    private int evictableKeysInSlot(SlotCounts counts, int slot) {
-        int count = counts.get(slot);
+    private int evictableKeysInSlot(SlotCounts keyCounts, int slot) {
+        int count = keyCounts.get(slot);
         if (count == 0 || databases.isExemptFromRemoval(slot)) {
             return 0;
         }
@@ -212,57 +216,58 @@ final class Eviction {
     }
 
     private boolean evictFromLockedSlot(int slot, EvictionPolicy policy) {
-        long word = chooseSegment(slot, policy.onlyVolatile());
-        if (word == 0) {
+        long segmentWord = chooseSegment(slot, policy.onlyVolatile());
+        if (segmentWord == 0) {
             return false;
         }
-        int cells = Segment.bucketCount(word) * Segment.ENTRIES_PER_BUCKET;
-        int cell = random.nextInt(cells);
-        int samples = isRandom(policy) ? 1 : config.samples();
-        long worst = 0;
-        long worstScore = Long.MIN_VALUE;
-        boolean hasExpiry = false;
-        for (int checked = 0; checked < cells && samples > 0; checked++) {
-            long entry = Memory.getLong(Segment.bucketAddress(word, 0) + cell * 8L);
+        int cellCount = Segment.bucketCount(segmentWord) * Segment.ENTRIES_PER_BUCKET;
+        int cellIndex = random.nextInt(cellCount);
+        int samples = isRandomPolicy(policy) ? 1 : config.samples();
+        long victimEntry = 0;
+        long victimScore = Long.MIN_VALUE;
+        boolean sawVolatileKey = false;
+        for (int checked = 0; checked < cellCount && samples > 0; checked++) {
+            long entry = Memory.getLong(Segment.bucketAddress(segmentWord, 0) + cellIndex * 8L);
             long record = Segment.record(entry);
-            hasExpiry |= record != 0 && KeyRecord.expires(record);
+            sawVolatileKey |= record != 0 && KeyRecord.expires(record);
             if (record != 0
                     && RecordAccess.hasRoomToRemove(record)
                     && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
                 samples--;
                 long score = evictionScore(policy, record);
-                if (score > worstScore) {
-                    worstScore = score;
-                    worst = entry;
+                if (score > victimScore) {
+                    victimScore = score;
+                    victimEntry = entry;
                 }
             }
-            cell = cell + 1 == cells ? 0 : cell + 1;
+            cellIndex = cellIndex + 1 == cellCount ? 0 : cellIndex + 1;
         }
-        if (worst == 0) {
-            Segment.setMayHaveVolatileKeys(word, hasExpiry); // all records were checked
+        if (victimEntry == 0) {
+            Segment.setMayHaveVolatileKeys(segmentWord, sawVolatileKey); // all records were checked
             return false;
         }
-        table.locateEntry(slot, word, worst);
-        evictedKeyBytes += KeyRecord.keyLength(Segment.record(worst));
-        access.reportAndRemove(Segment.record(worst), Removal.EVICTED);
+        table.locateEntry(slot, segmentWord, victimEntry);
+        evictedKeyNameBytes += KeyRecord.keyLength(Segment.record(victimEntry));
+        access.reportAndRemove(Segment.record(victimEntry), Removal.EVICTED);
         return true;
     }
 
     /// From a random position on, the first segment that may have a key to evict; 0 if there is none. In a
     /// large or skewed slot, a random segment may rarely have one.
     private long chooseSegment(int slot, boolean onlyVolatile) {
-        long first = table.segmentAt(slot, random.nextLong());
-        long word = first;
-        while (word != 0 && (onlyVolatile ? !Segment.mayHaveVolatileKeys(word) : Segment.count(word) == 0)) {
-            word = table.segmentAt(slot, Segment.endPosition(word));
-            if (word == first) {
+        long firstSegmentWord = table.segmentAt(slot, random.nextLong());
+        long segmentWord = firstSegmentWord;
+        while (segmentWord != 0
+                && (onlyVolatile ? !Segment.mayHaveVolatileKeys(segmentWord) : Segment.count(segmentWord) == 0)) {
+            segmentWord = table.segmentAt(slot, Segment.endPosition(segmentWord));
+            if (segmentWord == firstSegmentWord) {
                 return 0;
             }
         }
-        return word;
+        return segmentWord;
     }
 
-    private static boolean isRandom(EvictionPolicy policy) {
+    private static boolean isRandomPolicy(EvictionPolicy policy) {
         return policy == EvictionPolicy.ALLKEYS_RANDOM || policy == EvictionPolicy.VOLATILE_RANDOM;
     }
 

@@ -19,20 +19,20 @@ public final class EvictionLimit {
             ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// With a smaller `maxmemory`, the few regions that are always partly empty would count as fragmentation.
-    private static final long COUNT_WASTE_FROM_MAXMEMORY = 128L << 20;
+    private static final long MAXMEMORY_TO_COUNT_WASTE_MIN = 128L << 20;
 
     /// A shorter lack of memory, as in a burst of requests, does not evict more than half of the data.
     private static final long BRIEF_SHORTAGE_MS_MAX = 10_000;
 
     private final KeyspaceConfig config;
     private final Slab slab;
-    private final MemoryUsage usage;
+    private final MemoryUsage memoryUsage;
 
     /// The most data that fits below the [MemoryCeiling], and the room from which that was computed.
     private volatile long dataBytesBelowCeiling = PROCESS_DATA_BYTES_MAX;
 
-    private volatile long lastSpareBytes;
-    private volatile long lastingWasteBytes;
+    private volatile long lastRoomBelowCeilingBytes;
+    private volatile long wasteAfterDefragBytes;
 
     /// Runs while half of [#PROCESS_DATA_BYTES_MAX] does not fit.
     private final ShortageTimer shortageTimer = new ShortageTimer();
@@ -40,29 +40,30 @@ public final class EvictionLimit {
     /// The free space in spans that counts as data.
     private volatile long wasteCountedAsDataBytes;
 
-    EvictionLimit(KeyspaceConfig config, Slab slab, MemoryUsage usage) {
+    EvictionLimit(KeyspaceConfig config, Slab slab, MemoryUsage memoryUsage) {
         this.config = config;
         this.slab = slab;
-        this.usage = usage;
+        this.memoryUsage = memoryUsage;
     }
 
     /// The limit, or [#NO_LIMIT].
     long limitBytes() {
-        long configured = config.maxmemoryBytes();
-        return configured == 0
+        long maxmemoryBytes = config.maxmemoryBytes();
+        return maxmemoryBytes == 0
                 ? dataBytesBelowCeiling
-                : Math.min(dataBytesBelowCeiling, configured - Math.min(wasteCountedAsDataBytes, configured / 8));
+                : Math.min(
+                        dataBytesBelowCeiling, maxmemoryBytes - Math.min(wasteCountedAsDataBytes, maxmemoryBytes / 8));
     }
 
     /// Whether the data is above the limit, by the exact count of all threads.
     boolean isExceededByExactCount() {
         long limit = limitBytes();
-        return limit != NO_LIMIT && usage.isAbove(limit, slab.exactUsedBytes());
+        return limit != NO_LIMIT && memoryUsage.isAbove(limit, slab.exactUsedBytes());
     }
 
     /// How much data this node can receive at once: so that a cache keeps most of its keys, or else so that a tenth
     /// of the limit stays free for writes. Empty if there is no limit.
-    public OptionalLong receivableBytes() {
+    public OptionalLong roomForMigratedDataBytes() {
         long limit = limitBytes();
         return limit == NO_LIMIT
                 ? OptionalLong.empty()
@@ -76,15 +77,17 @@ public final class EvictionLimit {
         if (PROCESS_DATA_BYTES_MAX == NO_LIMIT) {
             return; // a ceiling that is derived from maxmemory always has room for the data
         }
-        long room = MemoryCeiling.PROCESS.bytesUntilNearCeiling();
-        if (room != lastSpareBytes || shortageTimer.isMemoryShort()) {
-            lastSpareBytes = room;
-            long available = slab.reservedBytes() + room;
-            long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
-            boolean isLasting = shortageTimer.updateAndGetShortageMs(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs)
-                    > BRIEF_SHORTAGE_MS_MAX;
-            dataBytesBelowCeiling =
-                    Math.clamp(forData, PROCESS_DATA_BYTES_MAX / (isLasting ? 16 : 2), PROCESS_DATA_BYTES_MAX);
+        long roomBytes = MemoryCeiling.PROCESS.bytesUntilNearCeiling();
+        if (roomBytes != lastRoomBelowCeilingBytes || shortageTimer.isMemoryShort()) {
+            lastRoomBelowCeilingBytes = roomBytes;
+            long availableBytes = slab.reservedBytes() + roomBytes;
+            long bytesForData =
+                    availableBytes - Math.max(availableBytes / 9, wasteAfterDefragBytes + availableBytes / 16);
+            boolean isShortageLasting =
+                    shortageTimer.updateAndGetShortageMs(bytesForData < PROCESS_DATA_BYTES_MAX / 2, nowMs)
+                            > BRIEF_SHORTAGE_MS_MAX;
+            dataBytesBelowCeiling = Math.clamp(
+                    bytesForData, PROCESS_DATA_BYTES_MAX / (isShortageLasting ? 16 : 2), PROCESS_DATA_BYTES_MAX);
         }
     }
 
@@ -104,12 +107,14 @@ public final class EvictionLimit {
     ///
     /// @param wasteLeftBytes the free space that the last defragmentation has left
     void accountForWaste(long wasteLeftBytes) {
-        lastingWasteBytes = wasteLeftBytes;
-        long configured = config.maxmemoryBytes();
-        wasteCountedAsDataBytes = mayEvictAnyKey()
-                        && config.defragConfig().isEnabled()
-                        && configured >= COUNT_WASTE_FROM_MAXMEMORY
-                ? Math.max(0, Math.min(slab.unusedBytesInSpans(), slab.reservedBytes() - configured) - configured / 10)
-                : 0;
+        wasteAfterDefragBytes = wasteLeftBytes;
+        long maxmemoryBytes = config.maxmemoryBytes();
+        wasteCountedAsDataBytes =
+                mayEvictAnyKey() && config.defragConfig().isEnabled() && maxmemoryBytes >= MAXMEMORY_TO_COUNT_WASTE_MIN
+                        ? Math.max(
+                                0,
+                                Math.min(slab.unusedBytesInSpans(), slab.reservedBytes() - maxmemoryBytes)
+                                        - maxmemoryBytes / 10)
+                        : 0;
     }
 }

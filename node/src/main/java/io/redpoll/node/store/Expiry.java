@@ -29,14 +29,14 @@ final class Expiry {
     private static final long LOCK_WAIT_NS = 10_000;
 
     /// The most fields that one call removes from a slot.
-    private static final int FIELDS_PER_SLOT_MAX = 1000;
+    private static final int FIELDS_PER_SLOT_SWEEP_MAX = 1000;
 
     /// The work of removing a key, in steps of 100 ns. One call spends [ValueWork#BRIEF_LOCK_HOLD_STEPS_MAX] on a
     /// slot, because event loops wait for its lock.
-    private static final int STEPS_PER_KEY = 10;
+    private static final int WORK_STEPS_PER_KEY = 10;
 
     /// So one call removes at most 4 MB of names from a slot, and the journal can apply back-pressure.
-    private static final int NAME_BYTES_PER_STEP = 40;
+    private static final int NAME_BYTES_PER_WORK_STEP = 40;
 
     private final Databases databases;
     private final RecordAccess access;
@@ -44,11 +44,11 @@ final class Expiry {
     private final FieldExpiry fieldExpiry;
     private final long[] expiredEntries = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
     private final long[] entriesWithExpiringFields = new long[expiredEntries.length];
-    private final Slice key = new Slice();
+    private final Slice keyView = new Slice();
     private long nowMs;
     private long removedKeyCount;
     private long fieldBudgetLeft;
-    private long stepBudgetLeft;
+    private long workBudgetLeft;
     private boolean hasBacklog;
 
     Expiry(Databases databases, RecordAccess access, FieldExpiry fieldExpiry) {
@@ -101,8 +101,8 @@ final class Expiry {
     }
 
     private void sweepLockedSlot(Database database, int slot) {
-        fieldBudgetLeft = FIELDS_PER_SLOT_MAX;
-        stepBudgetLeft = ValueWork.BRIEF_LOCK_HOLD_STEPS_MAX;
+        fieldBudgetLeft = FIELDS_PER_SLOT_SWEEP_MAX;
+        workBudgetLeft = ValueWork.BRIEF_LOCK_HOLD_STEPS_MAX;
         long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
@@ -110,51 +110,51 @@ final class Expiry {
             if (word == 0) {
                 break;
             }
-            long end = Segment.endPosition(word);
-            if (stepBudgetLeft > 0 && Segment.earliest(word) <= nowMs && !access.needsBackPressure()) {
+            long nextPosition = Segment.endPosition(word);
+            if (workBudgetLeft > 0 && Segment.earliest(word) <= nowMs && !access.needsBackPressure()) {
                 removeExpiredInSegment(slot, word, position);
                 word = table.segmentAt(slot, position);
             }
             if (word != 0) {
                 earliest = Math.min(earliest, Segment.earliest(word));
             }
-            position = end;
+            position = nextPosition;
         } while (position != 0);
         database.earliest.set(slot, earliest);
         hasBacklog |= earliest <= nowMs;
     }
 
     private void removeExpiredInSegment(int slot, long word, long position) {
-        int count = 0;
-        int hashes = 0;
+        int expiredKeyCount = 0;
+        int hashCount = 0;
         long earliest = ExpiryTime.NEVER;
-        long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.totalBucketBytes(Segment.bucketCount(word));
-        for (long at = first; at < end; at += 8) {
-            long entry = Memory.getLong(at);
-            long record = Segment.record(entry);
-            if (record == 0) {
+        long firstCellAddress = Segment.bucketAddress(word, 0);
+        long cellsEndAddress = firstCellAddress + Segment.totalBucketBytes(Segment.bucketCount(word));
+        for (long cellAddress = firstCellAddress; cellAddress < cellsEndAddress; cellAddress += 8) {
+            long entry = Memory.getLong(cellAddress);
+            long recordAddress = Segment.record(entry);
+            if (recordAddress == 0) {
                 continue;
             }
-            if (KeyRecord.isExpired(record, nowMs) && !RecordAccess.hasRoomToRemove(record)) {
+            if (KeyRecord.isExpired(recordAddress, nowMs) && !RecordAccess.hasRoomToRemove(recordAddress)) {
                 earliest = Math.min(earliest, nowMs + NO_ROOM_RETRY_MS);
                 continue;
             }
-            if (stepBudgetLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
-                stepBudgetLeft -= STEPS_PER_KEY + KeyRecord.keyLength(record) / NAME_BYTES_PER_STEP;
-                stepBudgetLeft -= table.estimateSnapshotWork(word, record);
-                expiredEntries[count++] = entry;
+            if (workBudgetLeft > 0 && KeyRecord.isExpired(recordAddress, nowMs)) {
+                workBudgetLeft -= WORK_STEPS_PER_KEY + KeyRecord.keyLength(recordAddress) / NAME_BYTES_PER_WORK_STEP;
+                workBudgetLeft -= table.estimateSnapshotWork(word, recordAddress);
+                expiredEntries[expiredKeyCount++] = entry;
                 continue;
             }
-            if (KeyRecord.expires(record)) {
-                earliest = Math.min(earliest, KeyRecord.expiresAt(record));
+            if (KeyRecord.expires(recordAddress)) {
+                earliest = Math.min(earliest, KeyRecord.expiresAt(recordAddress));
             }
-            if (KeyRecord.encoding(record) == Encoding.TABLE_WITH_EXPIRY) {
-                entriesWithExpiringFields[hashes++] = entry;
+            if (KeyRecord.encoding(recordAddress) == Encoding.TABLE_WITH_EXPIRY) {
+                entriesWithExpiringFields[hashCount++] = entry;
             }
         }
         Segment.setEarliestExpiryMs(word, earliest);
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < expiredKeyCount; i++) {
             if (access.needsBackPressure()) {
                 Segment.setEarliestExpiryMs(table.segmentAt(slot, position), nowMs);
                 return;
@@ -164,25 +164,26 @@ final class Expiry {
             access.reportAndRemove(Segment.record(expiredEntries[i]), Removal.EXPIRED);
             removedKeyCount++;
         }
-        for (int i = 0; i < hashes; i++) {
+        for (int i = 0; i < hashCount; i++) {
             table.locateEntry(slot, table.segmentAt(slot, position), entriesWithExpiringFields[i]);
             removeExpiredFields(Segment.record(entriesWithExpiringFields[i]));
         }
     }
 
     /// Removes expired fields of the found hash, up to the limit of this call.
-    private void removeExpiredFields(long record) {
-        long left = record;
+    private void removeExpiredFields(long recordAddress) {
+        long remainingRecord = recordAddress;
         if (fieldBudgetLeft > 0
-                && stepBudgetLeft > 0
+                && workBudgetLeft > 0
                 && !access.needsBackPressure()
-                && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
-            stepBudgetLeft -= table.estimateSnapshotWork();
-            left = fieldExpiry.removeExpiredFields(KeyRecord.key(record, key), record, fieldBudgetLeft);
+                && FieldTimes.earliest(KeyRecord.valueAddress(recordAddress)) <= nowMs) {
+            workBudgetLeft -= table.estimateSnapshotWork();
+            remainingRecord = fieldExpiry.removeExpiredFields(
+                    KeyRecord.key(recordAddress, keyView), recordAddress, fieldBudgetLeft);
             fieldBudgetLeft -= fieldExpiry.removalWork();
         }
-        if (left != 0) {
-            table.noteFieldExpiry(left);
+        if (remainingRecord != 0) {
+            table.noteFieldExpiry(remainingRecord);
         }
     }
 }

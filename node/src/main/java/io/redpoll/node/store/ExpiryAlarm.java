@@ -17,17 +17,17 @@ final class ExpiryAlarm {
 
     private volatile Runnable wakeTask = () -> {};
 
-    void setWakeTask(Runnable wake) {
-        wakeTask = wake;
+    void setWakeTask(Runnable task) {
+        wakeTask = task;
     }
 
     /// Sets the alarm. Call it before reading the slots' lower bounds.
-    void arm() {
+    void armForAnyExpiry() {
         wakeIfExpiryBeforeMs.set(Long.MAX_VALUE);
         VarHandle.fullFence();
     }
 
-    /// Sets the time until which the thread will sleep; returns false if it was woken since [#arm()].
+    /// Sets the time until which the thread will sleep; returns false if it was woken since [#armForAnyExpiry()].
     boolean trySetWakeTime(long atMs) {
         return wakeIfExpiryBeforeMs.compareAndSet(Long.MAX_VALUE, atMs);
     }

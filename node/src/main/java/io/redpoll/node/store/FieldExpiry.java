@@ -14,15 +14,15 @@ final class FieldExpiry implements FieldNames {
     private static final long NAME_BATCH_BYTES_MAX = 64 * 1024;
 
     /// Each group is journalled with the key. This many bytes of that text count as much work as one field.
-    private static final int BYTES_PER_FIELD = 1024;
+    private static final int NAME_BYTES_PER_WORK_UNIT = 1024;
 
     private final RecordAccess access;
     private final KeyTable table;
     private final MemberTable members;
     private final long[] expiredRecords = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
-    private final Slice name = new Slice();
+    private final Slice fieldNameView = new Slice();
     private int expiredCount;
-    private long nameBytes;
+    private long expiredNameBytes;
     private long removalWork;
 
     FieldExpiry(RecordAccess access, SegmentedHashTable segments) {
@@ -41,68 +41,70 @@ final class FieldExpiry implements FieldNames {
     /// @param fieldsMax about how many fields to remove, or [#ALL_FIELDS]; the fields of one segment may exceed
     ///     the limit
     /// @return the hash's record; 0 if the hash was removed
-    long removeExpiredFields(Slice key, long record, long fieldsMax) {
+    long removeExpiredFields(Slice key, long recordAddress, long fieldsMax) {
         table.copyToSnapshotBeforeChange();
-        long header = KeyRecord.valueAddress(record);
-        members.open(header);
+        long headerAddress = KeyRecord.valueAddress(recordAddress);
+        members.open(headerAddress);
         removalWork = 0;
         long reportedBytes = 0;
-        long earliest = ExpiryTime.NEVER;
+        long earliestExpiryMs = ExpiryTime.NEVER;
         long position = 0;
         do {
-            while (removalWork < fieldsMax && Segment.earliest(segmentAt(header, position)) <= access.nowMs()) {
-                long othersMs = collectExpiredFields(segmentAt(header, position));
+            while (removalWork < fieldsMax && Segment.earliest(segmentAt(headerAddress, position)) <= access.nowMs()) {
+                long earliestRemainingExpiryMs = collectExpiredFields(segmentAt(headerAddress, position));
                 if (expiredCount > 0) {
-                    long bytes = key.length() + nameBytes;
-                    access.beforeResultGrows(2 * bytes, reportedBytes);
-                    if (fieldsMax != ALL_FIELDS && !RecordAccess.hasRoomToJournalNames(bytes)) {
+                    long batchNameBytes = key.length() + expiredNameBytes;
+                    access.beforeResultGrows(2 * batchNameBytes, reportedBytes);
+                    if (fieldsMax != ALL_FIELDS && !RecordAccess.hasRoomToJournalNames(batchNameBytes)) {
                         break;
                     }
                     access.reportExpiredFields(key, this, expiredCount == members.count());
-                    reportedBytes += bytes;
-                    removalWork += expiredCount + bytes / BYTES_PER_FIELD;
+                    reportedBytes += batchNameBytes;
+                    removalWork += expiredCount + batchNameBytes / NAME_BYTES_PER_WORK_UNIT;
                 }
-                Segment.setEarliestExpiryMs(segmentAt(header, position), othersMs); // only now: the listener may throw
+                Segment.setEarliestExpiryMs(
+                        segmentAt(headerAddress, position),
+                        earliestRemainingExpiryMs); // only now: the listener may throw
                 if (removeCollectedFields()) {
                     table.removeFoundRecord();
                     return 0;
                 }
             }
-            long segment = segmentAt(header, position);
-            earliest = Math.min(earliest, Segment.earliest(segment));
-            position = Segment.endPosition(segment);
+            long segmentWord = segmentAt(headerAddress, position);
+            earliestExpiryMs = Math.min(earliestExpiryMs, Segment.earliest(segmentWord));
+            position = Segment.endPosition(segmentWord);
         } while (position != 0);
-        FieldTimes.setEarliestExpiryMs(header, earliest);
+        FieldTimes.setEarliestExpiryMs(headerAddress, earliestExpiryMs);
         members.compactIfSparse();
-        return FieldTimes.expiringFieldCount(header) > 0
-                ? record
-                : table.convertEncoding(record, KIND_WITHOUT_EXPIRY, MemberTable.HEADER_BYTES);
+        return FieldTimes.expiringFieldCount(headerAddress) > 0
+                ? recordAddress
+                : table.convertEncoding(recordAddress, KIND_WITHOUT_EXPIRY, MemberTable.HEADER_BYTES);
     }
 
-    private static long segmentAt(long header, long position) {
-        return SegmentedHashTable.segmentAt(MemberTable.root(header), position);
+    private static long segmentAt(long headerAddress, long position) {
+        return SegmentedHashTable.segmentAt(MemberTable.root(headerAddress), position);
     }
 
     /// Collects the expired fields of a segment, and returns the earliest expiry time of the remaining fields.
-    private long collectExpiredFields(long segment) {
+    private long collectExpiredFields(long segmentWord) {
         expiredCount = 0;
-        nameBytes = 0;
-        long earliest = ExpiryTime.NEVER;
-        long cell = Segment.bucketAddress(segment, 0);
-        long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
-        for (; cell < end; cell += 8) {
-            long record = Segment.record(Memory.getLong(cell));
-            if (record != 0 && MemberRecord.hasScoreOrExpiry(record)) {
-                long at = MemberRecord.scoreOrExpiry(record);
-                if (at <= access.nowMs() && (expiredCount == 0 || nameBytes < NAME_BATCH_BYTES_MAX)) {
-                    expiredRecords[expiredCount++] = record;
-                    nameBytes += MemberRecord.nameLength(record);
+        expiredNameBytes = 0;
+        long earliestExpiryMs = ExpiryTime.NEVER;
+        long cellAddress = Segment.bucketAddress(segmentWord, 0);
+        long cellsEndAddress = cellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+        for (; cellAddress < cellsEndAddress; cellAddress += 8) {
+            long recordAddress = Segment.record(Memory.getLong(cellAddress));
+            if (recordAddress != 0 && MemberRecord.hasScoreOrExpiry(recordAddress)) {
+                long expiresAtMs = MemberRecord.scoreOrExpiry(recordAddress);
+                if (expiresAtMs <= access.nowMs() && (expiredCount == 0 || expiredNameBytes < NAME_BATCH_BYTES_MAX)) {
+                    expiredRecords[expiredCount++] = recordAddress;
+                    expiredNameBytes += MemberRecord.nameLength(recordAddress);
                 } else {
-                    earliest = Math.min(earliest, at);
+                    earliestExpiryMs = Math.min(earliestExpiryMs, expiresAtMs);
                 }
             }
         }
-        return earliest;
+        return earliestExpiryMs;
     }
 
     /// Removes the collected fields; returns whether no field is left.
@@ -121,6 +123,6 @@ final class FieldExpiry implements FieldNames {
 
     @Override
     public Slice name(int index) {
-        return MemberRecord.name(expiredRecords[index], name);
+        return MemberRecord.name(expiredRecords[index], fieldNameView);
     }
 }

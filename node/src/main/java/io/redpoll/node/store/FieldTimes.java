@@ -16,121 +16,121 @@ import io.redpoll.platform.bytes.Memory;
 final class FieldTimes {
     static final int HEADER_BYTES = MemberTable.HEADER_BYTES + 8;
 
-    private static final int COUNT_OFFSET = 12;
+    private static final int EXPIRING_COUNT_OFFSET = 12;
     private static final int EARLIEST_EXPIRY_OFFSET = MemberTable.HEADER_BYTES;
 
     private FieldTimes() {}
 
     /// Initializes the expiry data of a table in which no field expires yet.
-    static void create(long header) {
-        setExpiringFieldCount(header, 0);
-        setEarliestExpiryMs(header, ExpiryTime.NEVER);
+    static void create(long headerAddress) {
+        setExpiringFieldCount(headerAddress, 0);
+        setEarliestExpiryMs(headerAddress, ExpiryTime.NEVER);
     }
 
     /// Number of fields that expire.
-    static int expiringFieldCount(long header) {
-        return Memory.getInt(header + COUNT_OFFSET);
+    static int expiringFieldCount(long headerAddress) {
+        return Memory.getInt(headerAddress + EXPIRING_COUNT_OFFSET);
     }
 
-    static void setExpiringFieldCount(long header, int count) {
-        Memory.putInt(header + COUNT_OFFSET, count);
+    static void setExpiringFieldCount(long headerAddress, int count) {
+        Memory.putInt(headerAddress + EXPIRING_COUNT_OFFSET, count);
     }
 
-    static long earliest(long header) {
-        return Memory.getLong(header + EARLIEST_EXPIRY_OFFSET);
+    static long earliest(long headerAddress) {
+        return Memory.getLong(headerAddress + EARLIEST_EXPIRY_OFFSET);
     }
 
-    static void setEarliestExpiryMs(long header, long atMs) {
-        Memory.putLong(header + EARLIEST_EXPIRY_OFFSET, atMs);
+    static void setEarliestExpiryMs(long headerAddress, long atMs) {
+        Memory.putLong(headerAddress + EARLIEST_EXPIRY_OFFSET, atMs);
     }
 
     /// Whether a field has expired.
-    static boolean isExpired(long record, long nowMs) {
-        return MemberRecord.hasScoreOrExpiry(record) && MemberRecord.scoreOrExpiry(record) <= nowMs;
+    static boolean isExpired(long recordAddress, long nowMs) {
+        return MemberRecord.hasScoreOrExpiry(recordAddress) && MemberRecord.scoreOrExpiry(recordAddress) <= nowMs;
     }
 
     /// Number of fields that have expired. Corrects lower bounds that are too early, because on a replica nothing else
     /// does.
-    static int countExpired(long header, long nowMs) {
-        long root = MemberTable.root(header);
-        int due = 0;
-        long earliest = ExpiryTime.NEVER;
+    static int countExpired(long headerAddress, long nowMs) {
+        long root = MemberTable.root(headerAddress);
+        int expiredCount = 0;
+        long earliestMs = ExpiryTime.NEVER;
         long position = 0;
         do {
-            long segment = SegmentedHashTable.segmentAt(root, position);
-            if (Segment.earliest(segment) <= nowMs) {
-                due += countExpiredInSegment(segment, nowMs);
+            long segmentWord = SegmentedHashTable.segmentAt(root, position);
+            if (Segment.earliest(segmentWord) <= nowMs) {
+                expiredCount += countExpiredInSegment(segmentWord, nowMs);
             }
-            earliest = Math.min(earliest, Segment.earliest(segment));
-            position = Segment.endPosition(segment);
+            earliestMs = Math.min(earliestMs, Segment.earliest(segmentWord));
+            position = Segment.endPosition(segmentWord);
         } while (position != 0);
-        setEarliestExpiryMs(header, earliest);
-        return due;
+        setEarliestExpiryMs(headerAddress, earliestMs);
+        return expiredCount;
     }
 
-    /// Whether more than `max` fields have expired.
-    static boolean hasMoreExpiredThan(long header, long nowMs, int max) {
-        long root = MemberTable.root(header);
-        int due = 0;
+    /// Whether more than `expiredCountMax` fields have expired.
+    static boolean hasMoreExpiredThan(long headerAddress, long nowMs, int expiredCountMax) {
+        long root = MemberTable.root(headerAddress);
+        int expiredCount = 0;
         long position = 0;
         do {
-            long segment = SegmentedHashTable.segmentAt(root, position);
-            if (Segment.earliest(segment) <= nowMs) {
-                due += countExpiredInSegment(segment, nowMs);
+            long segmentWord = SegmentedHashTable.segmentAt(root, position);
+            if (Segment.earliest(segmentWord) <= nowMs) {
+                expiredCount += countExpiredInSegment(segmentWord, nowMs);
             }
-            position = Segment.endPosition(segment);
-        } while (position != 0 && due <= max);
-        return due > max;
+            position = Segment.endPosition(segmentWord);
+        } while (position != 0 && expiredCount <= expiredCountMax);
+        return expiredCount > expiredCountMax;
     }
 
     /// Whether at least one field has not expired. Checks only about the first `checkedEntriesMax` entries.
-    static boolean hasUnexpiredField(long header, long nowMs, int checkedEntriesMax) {
-        long root = MemberTable.root(header);
+    static boolean hasUnexpiredField(long headerAddress, long nowMs, int checkedEntriesMax) {
+        long root = MemberTable.root(headerAddress);
         long position = 0;
-        int seen = 0;
+        int checkedCount = 0;
         do {
-            long segment = SegmentedHashTable.segmentAt(root, position);
-            long cell = Segment.bucketAddress(segment, 0);
-            long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
-            for (; cell < end; cell += 8) {
-                long record = Segment.record(Memory.getLong(cell));
-                if (record != 0 && !isExpired(record, nowMs)) {
+            long segmentWord = SegmentedHashTable.segmentAt(root, position);
+            long cellAddress = Segment.bucketAddress(segmentWord, 0);
+            long cellsEndAddress = cellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+            for (; cellAddress < cellsEndAddress; cellAddress += 8) {
+                long recordAddress = Segment.record(Memory.getLong(cellAddress));
+                if (recordAddress != 0 && !isExpired(recordAddress, nowMs)) {
                     return true;
                 }
-                seen++;
+                checkedCount++;
             }
-            position = Segment.endPosition(segment);
-        } while (position != 0 && seen <= checkedEntriesMax);
+            position = Segment.endPosition(segmentWord);
+        } while (position != 0 && checkedCount <= checkedEntriesMax);
         return false;
     }
 
-    private static int countExpiredInSegment(long segment, long nowMs) {
-        int due = 0;
-        long earliest = ExpiryTime.NEVER;
-        long cell = Segment.bucketAddress(segment, 0);
-        long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
-        for (; cell < end; cell += 8) {
-            long record = Segment.record(Memory.getLong(cell));
-            if (record != 0 && MemberRecord.hasScoreOrExpiry(record)) {
-                earliest = Math.min(earliest, MemberRecord.scoreOrExpiry(record));
-                due += isExpired(record, nowMs) ? 1 : 0;
+    private static int countExpiredInSegment(long segmentWord, long nowMs) {
+        int expiredCount = 0;
+        long earliestMs = ExpiryTime.NEVER;
+        long cellAddress = Segment.bucketAddress(segmentWord, 0);
+        long cellsEndAddress = cellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+        for (; cellAddress < cellsEndAddress; cellAddress += 8) {
+            long recordAddress = Segment.record(Memory.getLong(cellAddress));
+            if (recordAddress != 0 && MemberRecord.hasScoreOrExpiry(recordAddress)) {
+                earliestMs = Math.min(earliestMs, MemberRecord.scoreOrExpiry(recordAddress));
+                expiredCount += isExpired(recordAddress, nowMs) ? 1 : 0;
             }
         }
-        Segment.setEarliestExpiryMs(segment, earliest);
-        return due;
+        Segment.setEarliestExpiryMs(segmentWord, earliestMs);
+        return expiredCount;
     }
 
     /// Like [MemberTable#copy(SlabCache, long)].
-    static void copy(SlabCache cache, long header) {
-        int count = expiringFieldCount(header);
-        MemberTable.copy(cache, header);
-        setExpiringFieldCount(header, count);
-        long root = MemberTable.root(header);
+    static void copy(SlabCache cache, long headerAddress) {
+        int expiringCount = expiringFieldCount(headerAddress);
+        MemberTable.copy(cache, headerAddress);
+        setExpiringFieldCount(headerAddress, expiringCount);
+        long root = MemberTable.root(headerAddress);
         long position = 0;
         do {
-            long segment = SegmentedHashTable.segmentAt(root, position);
-            Segment.setEarliestExpiryMs(segment, earliest(header));
-            position = Segment.endPosition(segment);
+            long segmentWord = SegmentedHashTable.segmentAt(root, position);
+            Segment.setEarliestExpiryMs(segmentWord, earliest(headerAddress));
+            position = Segment.endPosition(segmentWord);
         } while (position != 0);
     }
 }

@@ -12,8 +12,8 @@ import java.util.concurrent.ThreadLocalRandom;
 ///
 /// As in Redis (evict.c, "LFU"): a new key begins at 5, so that it is not evicted first.
 final class Frequency {
-    private static final int INITIAL_COUNT = 5;
-    private static final int COUNT_MAX = 255;
+    private static final int INITIAL_LFU_COUNTER = 5;
+    private static final int LFU_COUNTER_MAX = 255;
     private static final int MINUTES_MASK = 0xffff;
     private static final int MINUTES_PER_DAY = 24 * 60;
 
@@ -21,41 +21,41 @@ final class Frequency {
 
     /// The 24-bit value for a new key that is created at this time, in milliseconds since 1970.
     static int initialLfuValue(long nowMs) {
-        return ((int) (nowMs / 60_000) & MINUTES_MASK) << 8 | INITIAL_COUNT;
+        return ((int) (nowMs / 60_000) & MINUTES_MASK) << 8 | INITIAL_LFU_COUNTER;
     }
 
     /// The 24-bit value for this count and the current time.
     ///
-    /// @param nowMark the result of [#initialLfuValue(long)] for the current time
-    static int encodeLfuValue(int nowMark, int count) {
-        return (nowMark & ~0xff) | count;
+    /// @param currentLfuValue the result of [#initialLfuValue(long)] for the current time
+    static int encodeLfuValue(int currentLfuValue, int count) {
+        return (currentLfuValue & ~0xff) | count;
     }
 
     /// The 24-bit value after one more use.
     ///
-    /// @param mark the current 24-bit value
-    /// @param nowMark the result of [#initialLfuValue(long)] for the current time
+    /// @param storedLfuValue the current 24-bit value
+    /// @param currentLfuValue the result of [#initialLfuValue(long)] for the current time
     /// @param decayMinutes minutes without use after which the counter is decremented; 0 for never
     /// @param logFactor the larger it is, the more slowly the counter grows
-    static int lfuValueAfterAccess(int mark, int nowMark, int decayMinutes, int logFactor) {
-        int count = decayedCount(mark, nowMark, decayMinutes);
-        if (count < COUNT_MAX) {
-            double above = Math.max(0, count - INITIAL_COUNT);
-            if (ThreadLocalRandom.current().nextDouble() < 1.0 / (above * logFactor + 1)) {
+    static int lfuValueAfterAccess(int storedLfuValue, int currentLfuValue, int decayMinutes, int logFactor) {
+        int count = decayedCount(storedLfuValue, currentLfuValue, decayMinutes);
+        if (count < LFU_COUNTER_MAX) {
+            double countAboveInitial = Math.max(0, count - INITIAL_LFU_COUNTER);
+            if (ThreadLocalRandom.current().nextDouble() < 1.0 / (countAboveInitial * logFactor + 1)) {
                 count++;
             }
         }
-        return encodeLfuValue(nowMark, count);
+        return encodeLfuValue(currentLfuValue, count);
     }
 
     /// The counter of a key, reduced by the decay since its last use. There is no decay if the clock was set back by up
     /// to a day.
-    static int decayedCount(int mark, int nowMark, int decayMinutes) {
-        int count = mark & 0xff;
+    static int decayedCount(int storedLfuValue, int currentLfuValue, int decayMinutes) {
+        int count = storedLfuValue & 0xff;
         if (decayMinutes == 0) {
             return count;
         }
-        int minutes = ((nowMark >>> 8) - (mark >>> 8)) & MINUTES_MASK;
-        return minutes > MINUTES_MASK - MINUTES_PER_DAY ? count : Math.max(0, count - minutes / decayMinutes);
+        int idleMinutes = ((currentLfuValue >>> 8) - (storedLfuValue >>> 8)) & MINUTES_MASK;
+        return idleMinutes > MINUTES_MASK - MINUTES_PER_DAY ? count : Math.max(0, count - idleMinutes / decayMinutes);
     }
 }

@@ -13,61 +13,61 @@ final class HashType implements ValueType {
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         return switch (encoding) {
             case Encoding.TABLE -> "hashtable";
-            case Encoding.TABLE_WITH_EXPIRY -> fitsListpack(value, limits) ? "listpackex" : "hashtable";
+            case Encoding.TABLE_WITH_EXPIRY -> fitsListpack(valueAddress, limits) ? "listpackex" : "hashtable";
             default -> "listpack";
         };
     }
 
     /// Whether Redis would store this hash with expiring fields in a listpack.
-    private static boolean fitsListpack(long header, EncodingConfig limits) {
-        if (MemberTable.count(header) > limits.hashListpackEntriesMax()) {
+    private static boolean fitsListpack(long headerAddress, EncodingConfig limits) {
+        if (MemberTable.count(headerAddress) > limits.hashListpackEntriesMax()) {
             return false;
         }
-        var view = new Slice();
-        int[] longest = {0};
-        SegmentedHashTable.forEachRecord(MemberTable.root(header), field -> {
+        var valueView = new Slice();
+        int[] longestLength = {0};
+        SegmentedHashTable.forEachRecord(MemberTable.root(headerAddress), field -> {
             int length = Math.max(
                     MemberRecord.nameLength(field),
-                    MemberRecord.value(field, view).length());
-            longest[0] = Math.max(longest[0], length);
+                    MemberRecord.value(field, valueView).length());
+            longestLength[0] = Math.max(longestLength[0], length);
         });
-        return longest[0] <= limits.hashListpackValueBytesMax();
+        return longestLength[0] <= limits.hashListpackValueBytesMax();
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
-        return MemberTable.count(value);
+    public long estimateElements(int encoding, long valueAddress) {
+        return MemberTable.count(valueAddress);
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
-        return MemberTable.count(value);
+    public long estimateBlocks(int encoding, long valueAddress) {
+        return MemberTable.count(valueAddress);
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
-        return MemberTable.estimateBytes(value, samples);
+    public long externalBytes(int encoding, long valueAddress, long sampleCountMax) {
+        return MemberTable.estimateBytes(valueAddress, sampleCountMax);
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {
-        MemberTable.free(cache, value);
+    public void free(SlabCache cache, int encoding, long valueAddress) {
+        MemberTable.free(cache, valueAddress);
     }
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {
         if (encoding == Encoding.TABLE_WITH_EXPIRY) {
-            FieldTimes.copy(cache, value);
+            FieldTimes.copy(cache, valueAddress);
         } else {
-            MemberTable.copy(cache, value);
+            MemberTable.copy(cache, valueAddress);
         }
     }
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
-        return mover.moveTable(value, position);
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
+        return mover.moveTable(valueAddress, position);
     }
 }

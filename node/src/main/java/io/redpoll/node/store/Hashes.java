@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// by one thread, with the slot of the opened key locked. Arguments must not point into the store.
 public final class Hashes {
     /// The maximum expiry time of a field. Redis has 48 bits for it, but uses only 46 (t_hash.c).
-    public static final long EXPIRY_MAX_MS = (1L << 46) - 1;
+    public static final long FIELD_EXPIRY_MS_MAX = (1L << 46) - 1;
 
     private static final int LISTPACK_KIND = Encoding.kind(Type.HASH, Encoding.LISTPACK);
     private static final int TABLE_KIND = Encoding.kind(Type.HASH, Encoding.TABLE);
@@ -26,7 +26,7 @@ public final class Hashes {
     private static final int RANDOM_DRAWS_MAX = 128;
 
     /// The most fields that [#randomUnexpiredField()] collects in the heap.
-    private static final int UNEXPIRED_SAMPLE_MAX = 32_768;
+    private static final int UNEXPIRED_SAMPLE_SIZE_MAX = 32_768;
 
     /// Receives fields of a hash, one after another; the slices are valid during the call only.
     @FunctionalInterface
@@ -45,14 +45,14 @@ public final class Hashes {
     private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final MemberTable members;
+    private final MemberTable fieldTable;
     private final FieldExpiry fieldExpiry;
     private final SplittableRandom random = new SplittableRandom();
-    private final ListpackText fieldText = new ListpackText();
-    private final ListpackText valueText = new ListpackText();
+    private final ListpackText fieldDecoder = new ListpackText();
+    private final ListpackText valueDecoder = new ListpackText();
     private final ListpackSearch listpackSearch = new ListpackSearch(2);
-    private final Slice field = new Slice();
-    private final Slice value = new Slice();
+    private final Slice fieldView = new Slice();
+    private final Slice valueView = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     // The key of the opened hash.
@@ -72,7 +72,7 @@ public final class Hashes {
         this.access = access;
         this.table = access.table();
         this.cache = access.cache();
-        this.members = new MemberTable(cache, segments);
+        this.fieldTable = new MemberTable(cache, segments);
         this.fieldExpiry = fieldExpiry;
     }
 
@@ -102,11 +102,11 @@ public final class Hashes {
 
     /// Whether at least one field has not expired. Usually, such a field is among the first ones that are checked.
     private boolean hasUnexpiredField() {
-        if (members.count() > FieldTimes.expiringFieldCount(headerAddress())
+        if (fieldTable.count() > FieldTimes.expiringFieldCount(headerAddress())
                 || FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), EVENT_LOOP_EXPIRY_CHECKS_MAX)) {
             return true;
         }
-        if (members.count() > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
+        if (fieldTable.count() > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
             access.beforeSlowExpiryWork();
         }
         return FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), Integer.MAX_VALUE);
@@ -116,28 +116,28 @@ public final class Hashes {
         if (FieldTimes.hasMoreExpiredThan(headerAddress(), access.nowMs(), EVENT_LOOP_REMOVALS_MAX)) {
             access.beforeSlowExpiryWork();
         }
-        long left = fieldExpiry.removeExpiredFields(currentKey, currentRecord, FieldExpiry.ALL_FIELDS);
-        if (left == 0) {
+        long remainingRecord = fieldExpiry.removeExpiredFields(currentKey, currentRecord, FieldExpiry.ALL_FIELDS);
+        if (remainingRecord == 0) {
             table.find(currentKey);
         }
-        return open(currentKey, left);
+        return open(currentKey, remainingRecord);
     }
 
-    private boolean open(Slice newKey, long found) {
+    private boolean open(Slice newKey, long foundRecord) {
         currentKey = newKey;
-        currentRecord = found;
+        currentRecord = foundRecord;
         hasExpiredFields = false;
         isOpenForRead = false;
         unexpiredRecords = null;
         listpackSearch.reset();
-        if (found == 0) {
+        if (foundRecord == 0) {
             return false;
         }
-        int kind = KeyRecord.kind(found);
+        int kind = KeyRecord.kind(foundRecord);
         if (kind != LISTPACK_KIND) {
-            members.open(KeyRecord.valueAddress(found));
+            fieldTable.open(KeyRecord.valueAddress(foundRecord));
             hasExpiredFields = kind == TABLE_WITH_EXPIRY_KIND
-                    && FieldTimes.earliest(KeyRecord.valueAddress(found)) <= access.nowMs();
+                    && FieldTimes.earliest(KeyRecord.valueAddress(foundRecord)) <= access.nowMs();
         }
         return true;
     }
@@ -163,12 +163,12 @@ public final class Hashes {
             return Listpack.count(listpackAddress()) / 2;
         }
         if (!hasExpiredFields) {
-            return members.count();
+            return fieldTable.count();
         }
-        if (isOpenForRead && members.count() > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
+        if (isOpenForRead && fieldTable.count() > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
             access.beforeSlowExpiryWork();
         }
-        return members.count() - FieldTimes.countExpired(headerAddress(), access.nowMs());
+        return fieldTable.count() - FieldTimes.countExpired(headerAddress(), access.nowMs());
     }
 
     /// The value of a field, valid until the next call; null if there is none.
@@ -177,11 +177,11 @@ public final class Hashes {
             return null;
         }
         if (isPacked()) {
-            long entry = findPackedField(name);
-            return entry == 0 ? null : valueText.ofEntry(Listpack.next(entry));
+            long entryAddress = findPackedField(name);
+            return entryAddress == 0 ? null : valueDecoder.ofEntry(Listpack.next(entryAddress));
         }
-        long member = findUnexpiredField(name);
-        return member == 0 ? null : MemberRecord.value(member, value);
+        long fieldRecord = findUnexpiredField(name);
+        return fieldRecord == 0 ? null : MemberRecord.value(fieldRecord, valueView);
     }
 
     public boolean has(Slice name) {
@@ -190,8 +190,10 @@ public final class Hashes {
 
     /// The record of a field that has not expired, or 0.
     private long findUnexpiredField(Slice name) {
-        long member = members.find(name);
-        return hasExpiredFields && member != 0 && FieldTimes.isExpired(member, access.nowMs()) ? 0 : member;
+        long fieldRecord = fieldTable.find(name);
+        return hasExpiredFields && fieldRecord != 0 && FieldTimes.isExpired(fieldRecord, access.nowMs())
+                ? 0
+                : fieldRecord;
     }
 
     /// When a field expires, in milliseconds since 1970; -1 if it does not expire, -2 if there is no such field.
@@ -199,11 +201,11 @@ public final class Hashes {
         if (!hasFieldExpiry()) {
             return has(name) ? Strings.NO_EXPIRY : -2;
         }
-        long member = findUnexpiredField(name);
-        if (member == 0) {
+        long fieldRecord = findUnexpiredField(name);
+        if (fieldRecord == 0) {
             return -2;
         }
-        return MemberRecord.hasScoreOrExpiry(member) ? MemberRecord.scoreOrExpiry(member) : Strings.NO_EXPIRY;
+        return MemberRecord.hasScoreOrExpiry(fieldRecord) ? MemberRecord.scoreOrExpiry(fieldRecord) : Strings.NO_EXPIRY;
     }
 
     private boolean hasFieldExpiry() {
@@ -222,11 +224,11 @@ public final class Hashes {
 
     /// Called before an iteration over any value. The count of a hash leaves out its expired fields, but they are
     /// work, too.
-    static void offloadIfManyExpiredFields(RecordAccess access, long record) {
-        long header = KeyRecord.valueAddress(record);
-        if (KeyRecord.encoding(record) == Encoding.TABLE_WITH_EXPIRY
-                && FieldTimes.earliest(header) <= access.nowMs()
-                && MemberTable.count(header) > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
+    static void offloadIfManyExpiredFields(RecordAccess access, long recordAddress) {
+        long headerAddress = KeyRecord.valueAddress(recordAddress);
+        if (KeyRecord.encoding(recordAddress) == Encoding.TABLE_WITH_EXPIRY
+                && FieldTimes.earliest(headerAddress) <= access.nowMs()
+                && MemberTable.count(headerAddress) > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
             access.beforeSlowExpiryWork();
         }
     }
@@ -234,10 +236,10 @@ public final class Hashes {
     /// Passes a random field to the visitor; all are about equally likely. The hash must have fields.
     public void visitRandomField(FieldVisitor visitor) {
         if (isPacked()) {
-            long entry = Listpack.seek(listpackAddress(), 2L * random.nextInt(count()));
-            visitor.visit(fieldText.ofEntry(entry), valueText.ofEntry(Listpack.next(entry)));
+            long entryAddress = Listpack.seek(listpackAddress(), 2L * random.nextInt(count()));
+            visitor.visit(fieldDecoder.ofEntry(entryAddress), valueDecoder.ofEntry(Listpack.next(entryAddress)));
         } else {
-            visitField(hasExpiredFields ? randomUnexpiredField() : members.randomRecord(), visitor);
+            visitField(hasExpiredFields ? randomUnexpiredField() : fieldTable.randomRecord(), visitor);
         }
     }
 
@@ -245,19 +247,19 @@ public final class Hashes {
     /// from them, or from a random sample if there are many.
     private long randomUnexpiredField() {
         for (int draw = 0; unexpiredRecords == null && draw < RANDOM_DRAWS_MAX; draw++) {
-            long member = members.randomRecord();
-            if (!FieldTimes.isExpired(member, access.nowMs())) {
-                return member;
+            long fieldRecord = fieldTable.randomRecord();
+            if (!FieldTimes.isExpired(fieldRecord, access.nowMs())) {
+                return fieldRecord;
             }
         }
         var records = unexpiredRecords;
         if (records == null) {
             int count = count();
-            records = new long[Math.min(count, UNEXPIRED_SAMPLE_MAX)];
-            var all = elements();
-            for (int i = 0; i < records.length && all.next(); count--) {
+            records = new long[Math.min(count, UNEXPIRED_SAMPLE_SIZE_MAX)];
+            var fields = elements();
+            for (int i = 0; i < records.length && fields.next(); count--) {
                 if (random.nextInt(count) < records.length - i) {
-                    records[i++] = all.memberRecord();
+                    records[i++] = fields.memberRecord();
                 }
             }
             unexpiredRecords = records;
@@ -265,8 +267,8 @@ public final class Hashes {
         return records[random.nextInt(records.length)];
     }
 
-    private void visitField(long member, FieldVisitor visitor) {
-        visitor.visit(MemberRecord.name(member, field), MemberRecord.value(member, value));
+    private void visitField(long fieldRecord, FieldVisitor visitor) {
+        visitor.visit(MemberRecord.name(fieldRecord, fieldView), MemberRecord.value(fieldRecord, valueView));
     }
 
     /// Passes about `count` fields to the visitor, possibly a few more, starting at a cursor. Returns the next
@@ -277,8 +279,8 @@ public final class Hashes {
             return 0;
         }
         if (isPacked()) {
-            for (var all = elements(); all.next(); ) {
-                visitor.visit(all.elementName(), all.fieldValue());
+            for (var fields = elements(); fields.next(); ) {
+                visitor.visit(fields.elementName(), fields.fieldValue());
             }
             return 0;
         }
@@ -288,7 +290,7 @@ public final class Hashes {
             }
             return true;
         };
-        return members.scan(cursor, count, visitIfUnexpired);
+        return fieldTable.scan(cursor, count, visitIfUnexpired);
     }
 
     /// Sets a field of the current hash, without an expiry time.
@@ -339,21 +341,21 @@ public final class Hashes {
     }
 
     private boolean putPacked(Slice name, Slice newValue) {
-        long entry = findPackedField(name);
-        if (entry == 0) {
+        long entryAddress = findPackedField(name);
+        if (entryAddress == 0) {
             appendPacked(name, newValue);
             return true;
         }
-        int newBytes = Listpack.entryBytesFor(newValue);
-        int bytes = Listpack.bytes(listpackAddress());
-        long offset = Listpack.next(entry) - listpackAddress();
-        int growth = newBytes - Listpack.storedEntryBytes(listpackAddress() + offset);
-        if (growth > 0) {
-            resizeListpack(bytes + growth);
+        int newEntryBytes = Listpack.entryBytesFor(newValue);
+        int listpackBytes = Listpack.bytes(listpackAddress());
+        long valueOffset = Listpack.next(entryAddress) - listpackAddress();
+        int growthBytes = newEntryBytes - Listpack.storedEntryBytes(listpackAddress() + valueOffset);
+        if (growthBytes > 0) {
+            resizeListpack(listpackBytes + growthBytes);
         }
-        Listpack.replace(listpackAddress(), listpackAddress() + offset, newValue);
-        if (growth < 0) {
-            resizeListpack(bytes + growth);
+        Listpack.replace(listpackAddress(), listpackAddress() + valueOffset, newValue);
+        if (growthBytes < 0) {
+            resizeListpack(listpackBytes + growthBytes);
         }
         return false;
     }
@@ -363,26 +365,27 @@ public final class Hashes {
     }
 
     private boolean putInTable(Slice name, Slice newValue, boolean keepsExpiry) {
-        long member = members.find(name);
-        if (member != 0 && MemberRecord.hasScoreOrExpiry(member)) {
-            replaceExpiringField(member, name, newValue, keepsExpiry);
+        long fieldRecord = fieldTable.find(name);
+        if (fieldRecord != 0 && MemberRecord.hasScoreOrExpiry(fieldRecord)) {
+            replaceExpiringField(fieldRecord, name, newValue, keepsExpiry);
             return false;
         }
-        boolean isNew = member == 0;
-        long written = isNew
-                ? members.add(name, MemberRecord.HAS_VALUE, newValue.length())
-                : members.replace(member, name, MemberRecord.HAS_VALUE, newValue.length());
-        Memory.copy(newValue.address(), MemberRecord.valueAddress(written), newValue.length());
+        boolean isNew = fieldRecord == 0;
+        long newRecordAddress = isNew
+                ? fieldTable.add(name, MemberRecord.HAS_VALUE, newValue.length())
+                : fieldTable.replace(fieldRecord, name, MemberRecord.HAS_VALUE, newValue.length());
+        Memory.copy(newValue.address(), MemberRecord.valueAddress(newRecordAddress), newValue.length());
         return isNew;
     }
 
-    private void replaceExpiringField(long member, Slice name, Slice newValue, boolean keepsExpiry) {
-        long at = MemberRecord.scoreOrExpiry(member);
-        int parts = keepsExpiry ? MemberRecord.HAS_VALUE | MemberRecord.HAS_SCORE_OR_EXPIRY : MemberRecord.HAS_VALUE;
-        long written = members.replace(member, name, parts, newValue.length());
-        Memory.copy(newValue.address(), MemberRecord.valueAddress(written), newValue.length());
+    private void replaceExpiringField(long fieldRecord, Slice name, Slice newValue, boolean keepsExpiry) {
+        long expiresAtMs = MemberRecord.scoreOrExpiry(fieldRecord);
+        int optionalParts =
+                keepsExpiry ? MemberRecord.HAS_VALUE | MemberRecord.HAS_SCORE_OR_EXPIRY : MemberRecord.HAS_VALUE;
+        long newRecordAddress = fieldTable.replace(fieldRecord, name, optionalParts, newValue.length());
+        Memory.copy(newValue.address(), MemberRecord.valueAddress(newRecordAddress), newValue.length());
         if (keepsExpiry) {
-            MemberRecord.setScoreOrExpiry(written, at);
+            MemberRecord.setScoreOrExpiry(newRecordAddress, expiresAtMs);
         } else {
             FieldTimes.setExpiringFieldCount(headerAddress(), FieldTimes.expiringFieldCount(headerAddress()) - 1);
             convertIfNoFieldExpires();
@@ -393,7 +396,7 @@ public final class Hashes {
     private void convertIfNoFieldExpires() {
         if (FieldTimes.expiringFieldCount(headerAddress()) == 0) {
             currentRecord = table.convertEncoding(currentRecord, TABLE_KIND, MemberTable.HEADER_BYTES);
-            members.open(headerAddress());
+            fieldTable.open(headerAddress());
         }
     }
 
@@ -403,14 +406,14 @@ public final class Hashes {
         if (!hasFieldExpiry()) {
             convertToTableWithExpiry();
         }
-        long member = members.find(name);
-        if (!MemberRecord.hasScoreOrExpiry(member)) {
-            member = members.replaceKeepingValue(
-                    member, name, MemberRecord.HAS_VALUE | MemberRecord.HAS_SCORE_OR_EXPIRY);
+        long fieldRecord = fieldTable.find(name);
+        if (!MemberRecord.hasScoreOrExpiry(fieldRecord)) {
+            fieldRecord = fieldTable.replaceKeepingValue(
+                    fieldRecord, name, MemberRecord.HAS_VALUE | MemberRecord.HAS_SCORE_OR_EXPIRY);
             FieldTimes.setExpiringFieldCount(headerAddress(), FieldTimes.expiringFieldCount(headerAddress()) + 1);
         }
-        MemberRecord.setScoreOrExpiry(member, atMs);
-        members.lowerEarliestExpiry(atMs);
+        MemberRecord.setScoreOrExpiry(fieldRecord, atMs);
+        fieldTable.lowerEarliestExpiry(atMs);
         table.noteFieldExpiry(currentRecord);
     }
 
@@ -419,7 +422,7 @@ public final class Hashes {
             convertListpackToTable(TABLE_WITH_EXPIRY_KIND, FieldTimes.HEADER_BYTES);
         } else {
             currentRecord = table.convertEncoding(currentRecord, TABLE_WITH_EXPIRY_KIND, FieldTimes.HEADER_BYTES);
-            members.open(headerAddress());
+            fieldTable.open(headerAddress());
         }
         FieldTimes.create(headerAddress());
     }
@@ -430,7 +433,7 @@ public final class Hashes {
             return false;
         }
         changeCount++;
-        members.replaceKeepingValue(members.find(name), name, MemberRecord.HAS_VALUE);
+        fieldTable.replaceKeepingValue(fieldTable.find(name), name, MemberRecord.HAS_VALUE);
         FieldTimes.setExpiringFieldCount(headerAddress(), FieldTimes.expiringFieldCount(headerAddress()) - 1);
         convertIfNoFieldExpires();
         return true;
@@ -438,16 +441,16 @@ public final class Hashes {
 
     /// Converts a packed hash to a table, in which each field has its own record.
     private void convertListpackToTable(int kind, int headerBytes) {
-        int bytes = Listpack.bytes(listpackAddress());
-        long copy = cache.allocate(bytes);
-        Memory.copy(listpackAddress(), copy, bytes);
+        int listpackBytes = Listpack.bytes(listpackAddress());
+        long copyAddress = cache.allocate(listpackBytes);
+        Memory.copy(listpackAddress(), copyAddress, listpackBytes);
         currentRecord =
                 table.replaceRecord(currentRecord, currentKey, kind, headerBytes, KeyRecord.expiresAt(currentRecord));
-        members.create(KeyRecord.valueAddress(currentRecord));
-        for (var all = elements.open(LISTPACK_KIND, copy); all.next(); ) {
-            putInTable(all.elementName(), all.fieldValue(), false);
+        fieldTable.create(KeyRecord.valueAddress(currentRecord));
+        for (var fields = elements.open(LISTPACK_KIND, copyAddress); fields.next(); ) {
+            putInTable(fields.elementName(), fields.fieldValue(), false);
         }
-        cache.free(copy, bytes);
+        cache.free(copyAddress, listpackBytes);
     }
 
     /// Removes a field of the current hash; returns whether it existed.
@@ -456,22 +459,22 @@ public final class Hashes {
             return false;
         }
         if (isPacked()) {
-            long entry = findPackedField(name);
-            if (entry == 0) {
+            long entryAddress = findPackedField(name);
+            if (entryAddress == 0) {
                 return false;
             }
-            Listpack.remove(listpackAddress(), entry, 2);
+            Listpack.remove(listpackAddress(), entryAddress, 2);
             resizeListpack(Listpack.bytes(listpackAddress()));
         } else {
-            long member = members.find(name);
-            if (member == 0) {
+            long fieldRecord = fieldTable.find(name);
+            if (fieldRecord == 0) {
                 return false;
             }
-            if (MemberRecord.hasScoreOrExpiry(member)) {
-                members.removeFoundExpiringMember();
+            if (MemberRecord.hasScoreOrExpiry(fieldRecord)) {
+                fieldTable.removeFoundExpiringMember();
                 convertIfNoFieldExpires();
             } else {
-                members.removeFoundMember();
+                fieldTable.removeFoundMember();
             }
         }
         changeCount++;

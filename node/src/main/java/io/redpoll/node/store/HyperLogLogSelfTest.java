@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// PFSELFTEST: checks that registers store their values, that both encodings agree, and that the estimate is accurate.
 /// Takes a few milliseconds.
 final class HyperLogLogSelfTest {
-    private static final int ROUNDS = 5;
-    private static final int ELEMENTS = 100_000;
+    private static final int REGISTER_TEST_ROUNDS = 5;
+    private static final int TEST_ELEMENT_COUNT = 100_000;
 
     /// The largest accepted error, in standard errors. It is exceeded by chance less than once in 10⁸ tests.
     private static final double STANDARD_ERRORS_MAX = 6;
@@ -22,25 +22,25 @@ final class HyperLogLogSelfTest {
 
     /// Runs the test; returns a description of the error, or null if it passed.
     @Nullable
-    String run() {
+    String findFailure() {
         try (var arena = Arena.ofConfined()) {
-            var wrong = checkRegisters(
+            var failure = checkRegisters(
                     arena.allocate(HyperLogLogSketch.DENSE_BYTES, 8).address());
-            return wrong == null ? checkEstimates(arena.allocate(8, 8).address()) : wrong;
+            return failure == null ? checkEstimates(arena.allocate(8, 8).address()) : failure;
         }
     }
 
-    private @Nullable String checkRegisters(long address) {
+    private @Nullable String checkRegisters(long registersAddress) {
         var expected = new int[HyperLogLogSketch.REGISTER_COUNT];
-        for (int round = 0; round < ROUNDS; round++) {
+        for (int round = 0; round < REGISTER_TEST_ROUNDS; round++) {
             for (int i = 0; i < expected.length; i++) {
                 expected[i] = random.nextInt(64);
-                HyperLogLogSketch.putDenseRegister(address, i, expected[i]);
+                HyperLogLogSketch.putDenseRegister(registersAddress, i, expected[i]);
             }
             for (int i = 0; i < expected.length; i++) {
-                int found = HyperLogLogSketch.denseRegister(address, i);
-                if (found != expected[i]) {
-                    return "Register " + i + " should be " + expected[i] + " but is " + found;
+                int actualValue = HyperLogLogSketch.denseRegister(registersAddress, i);
+                if (actualValue != expected[i]) {
+                    return "Register " + i + " should be " + expected[i] + " but is " + actualValue;
                 }
             }
         }
@@ -48,34 +48,34 @@ final class HyperLogLogSelfTest {
     }
 
     private @Nullable String checkEstimates(long elementAddress) {
-        var dense = new HyperLogLogSketch();
-        dense.createEmpty(SPARSE_BYTES_MAX);
-        dense.convertToDense();
-        var sparse = new HyperLogLogSketch();
-        sparse.createEmpty(SPARSE_BYTES_MAX);
+        var denseSketch = new HyperLogLogSketch();
+        denseSketch.createEmpty(SPARSE_BYTES_MAX);
+        denseSketch.convertToDense();
+        var sparseSketch = new HyperLogLogSketch();
+        sparseSketch.createEmpty(SPARSE_BYTES_MAX);
         var element = new Slice();
         long salt = random.nextLong();
-        int next = 1;
-        for (int added = 1; added <= ELEMENTS; added++) {
+        int nextCheckAtCount = 1;
+        for (int added = 1; added <= TEST_ELEMENT_COUNT; added++) {
             Memory.putLong(elementAddress, added ^ salt);
-            dense.add(element.point(elementAddress, 8));
-            sparse.add(element);
-            if (added == next) {
-                if (added < SPARSE_BYTES_MAX / 2 && HyperLogLogSketch.isDense(sparse.address())) {
+            denseSketch.add(element.point(elementAddress, 8));
+            sparseSketch.add(element);
+            if (added == nextCheckAtCount) {
+                if (added < SPARSE_BYTES_MAX / 2 && HyperLogLogSketch.isDense(sparseSketch.address())) {
                     return "sparse encoding not used";
                 }
-                long estimate = estimateCardinality(dense);
-                if (estimate != estimateCardinality(sparse)) {
+                long estimate = estimateCardinality(denseSketch);
+                if (estimate != estimateCardinality(sparseSketch)) {
                     return "dense/sparse disagree";
                 }
                 long error = Math.abs(estimate - added);
-                double bound = added == 10
+                double errorMax = added == 10
                         ? 1
                         : Math.ceil(STANDARD_ERRORS_MAX * 1.04 / Math.sqrt(HyperLogLogSketch.REGISTER_COUNT) * added);
-                if (error > bound) {
+                if (error > errorMax) {
                     return "Too big error. card:" + added + " abserr:" + error;
                 }
-                next *= 10;
+                nextCheckAtCount *= 10;
             }
         }
         return null;

@@ -44,8 +44,8 @@ final class HyperLogLogSketch {
     static final int DENSE_BYTES = HEADER_BYTES + REGISTER_COUNT * 6 / 8;
 
     private static final int MAGIC = 'H' | ('Y' << 8) | ('L' << 16) | ('L' << 24);
-    private static final int DENSE = 0;
-    private static final int SPARSE = 1;
+    private static final int DENSE_ENCODING = 0;
+    private static final int SPARSE_ENCODING = 1;
     private static final long STALE_CARDINALITY_BIT = Long.MIN_VALUE;
     private static final int EMPTY_BYTES = HEADER_BYTES + 2;
 
@@ -67,8 +67,8 @@ final class HyperLogLogSketch {
     private @Nullable MemorySegment scratchMemory;
     private long sparseCopyAddress;
     private long denseCopyAddress;
-    private long address;
-    private int length;
+    private long sketchAddress;
+    private int sketchBytes;
     private boolean needsWriteBack;
     private int sparseBytesMax;
     private int replaySparseBytesMax;
@@ -80,11 +80,11 @@ final class HyperLogLogSketch {
             return false;
         }
         int encoding = Memory.getByte(address + 4);
-        return encoding == SPARSE || (encoding == DENSE && length == DENSE_BYTES);
+        return encoding == SPARSE_ENCODING || (encoding == DENSE_ENCODING && length == DENSE_BYTES);
     }
 
     static boolean isDense(long address) {
-        return Memory.getByte(address + 4) == DENSE;
+        return Memory.getByte(address + 4) == DENSE_ENCODING;
     }
 
     /// The cardinality that the sketch contains, negative if it is out of date.
@@ -99,42 +99,42 @@ final class HyperLogLogSketch {
     // The following methods apply to the current sketch.
 
     /// Starts an empty sketch in the working copy.
-    void createEmpty(int bytesMax) {
-        prepareScratchAndLimits(bytesMax, EMPTY_BYTES);
-        address = sparseCopyAddress;
-        length = EMPTY_BYTES;
+    void createEmpty(int sparseLimitBytes) {
+        prepareScratchAndLimits(sparseLimitBytes, EMPTY_BYTES);
+        sketchAddress = sparseCopyAddress;
+        sketchBytes = EMPTY_BYTES;
         needsWriteBack = true;
-        Memory.putInt(address, MAGIC);
-        Memory.putInt(address + 4, SPARSE);
-        setCachedCardinality(address, 0);
-        putZeroCode(address + HEADER_BYTES, REGISTER_COUNT, 2);
+        Memory.putInt(sketchAddress, MAGIC);
+        Memory.putInt(sketchAddress + 4, SPARSE_ENCODING);
+        setCachedCardinality(sketchAddress, 0);
+        putZeroCode(sketchAddress + HEADER_BYTES, REGISTER_COUNT, 2);
     }
 
     /// Begins to work on a sketch: in place if it is dense, otherwise in a copy.
     ///
-    /// @param bytesMax `hll-sparse-max-bytes`
-    void open(long value, int valueLength, int bytesMax) {
-        prepareScratchAndLimits(bytesMax, valueLength);
-        length = valueLength;
-        needsWriteBack = !isDense(value);
+    /// @param sparseLimitBytes `hll-sparse-max-bytes`
+    void open(long valueAddress, int valueLength, int sparseLimitBytes) {
+        prepareScratchAndLimits(sparseLimitBytes, valueLength);
+        sketchBytes = valueLength;
+        needsWriteBack = !isDense(valueAddress);
         if (!needsWriteBack) {
-            address = value;
+            sketchAddress = valueAddress;
             return;
         }
         if (valueLength > VALID_SPARSE_BYTES_MAX) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
-        address = sparseCopyAddress;
-        Memory.copy(value, address, valueLength);
+        sketchAddress = sparseCopyAddress;
+        Memory.copy(valueAddress, sketchAddress, valueLength);
     }
 
-    private void prepareScratchAndLimits(int bytesMax, int valueLength) {
+    private void prepareScratchAndLimits(int sparseLimitBytes, int valueLength) {
         if (scratchMemory == null) {
             scratchMemory = Arena.ofAuto().allocate(SPARSE_COPY_BYTES + DENSE_BYTES, 8);
             sparseCopyAddress = scratchMemory.address();
             denseCopyAddress = sparseCopyAddress + SPARSE_COPY_BYTES;
         }
-        sparseBytesMax = Math.min(bytesMax, VALID_SPARSE_BYTES_MAX);
+        sparseBytesMax = Math.min(sparseLimitBytes, VALID_SPARSE_BYTES_MAX);
         replaySparseBytesMax = valueLength > REPLAY_SPARSE_BYTES_MAX ? VALID_SPARSE_BYTES_MAX : REPLAY_SPARSE_BYTES_MAX;
         differsOnReplay = false;
     }
@@ -150,7 +150,7 @@ final class HyperLogLogSketch {
     }
 
     long address() {
-        return address;
+        return sketchAddress;
     }
 
     int sparseBytesMax() {
@@ -158,7 +158,7 @@ final class HyperLogLogSketch {
     }
 
     int length() {
-        return length;
+        return sketchBytes;
     }
 
     /// Whether the sketch was changed in a copy, which must now be written back.
@@ -168,138 +168,144 @@ final class HyperLogLogSketch {
 
     /// Marks the stored cardinality as out of date.
     void invalidateCardinality() {
-        setCachedCardinality(address, cachedCardinality(address) | STALE_CARDINALITY_BIT);
+        setCachedCardinality(sketchAddress, cachedCardinality(sketchAddress) | STALE_CARDINALITY_BIT);
     }
 
     /// Adds an element; returns whether a register has changed.
     boolean add(Slice element) {
         long hash = MurmurHash.of(element.address(), element.length(), HASH_SEED);
-        int run = Long.numberOfTrailingZeros((hash >>> 14) | (1L << 50)) + 1;
-        return raiseRegister((int) hash & (REGISTER_COUNT - 1), run);
+        int registerValue = Long.numberOfTrailingZeros((hash >>> 14) | (1L << 50)) + 1;
+        return raiseRegister((int) hash & (REGISTER_COUNT - 1), registerValue);
     }
 
     /// Raises a register to at least this value; returns whether it was lower.
     ///
     /// @throws InvalidHyperLogLogException if the codes end before the register
-    boolean raiseRegister(int register, int run) {
-        return isDense(address)
-                ? raiseDenseRegister(address + HEADER_BYTES, register, run)
-                : raiseSparseRegister(register, run);
+    boolean raiseRegister(int register, int registerValue) {
+        return isDense(sketchAddress)
+                ? raiseDenseRegister(sketchAddress + HEADER_BYTES, register, registerValue)
+                : raiseSparseRegister(register, registerValue);
     }
 
-    private static boolean raiseDenseRegister(long registers, int register, int run) {
-        if (run <= denseRegister(registers, register)) {
+    private static boolean raiseDenseRegister(long registersAddress, int register, int registerValue) {
+        if (registerValue <= denseRegister(registersAddress, register)) {
             return false;
         }
-        putDenseRegister(registers, register, run);
+        putDenseRegister(registersAddress, register, registerValue);
         return true;
     }
 
-    static int denseRegister(long registers, int register) {
-        long at = registers + ((register * 6) >> 3);
+    static int denseRegister(long registersAddress, int register) {
+        long byteAddress = registersAddress + ((register * 6) >> 3);
         int shift = (register * 6) & 7;
-        int value = (Memory.getByte(at) & 0xff) >> shift;
+        int value = (Memory.getByte(byteAddress) & 0xff) >> shift;
         if (shift > 2) {
-            value |= Memory.getByte(at + 1) << (8 - shift);
+            value |= Memory.getByte(byteAddress + 1) << (8 - shift);
         }
         return value & 63;
     }
 
-    static void putDenseRegister(long registers, int register, int run) {
-        long at = registers + ((register * 6) >> 3);
+    static void putDenseRegister(long registersAddress, int register, int registerValue) {
+        long byteAddress = registersAddress + ((register * 6) >> 3);
         int shift = (register * 6) & 7;
-        Memory.putByte(at, (byte) ((Memory.getByte(at) & ~(63 << shift)) | (run << shift)));
+        Memory.putByte(byteAddress, (byte) ((Memory.getByte(byteAddress) & ~(63 << shift)) | (registerValue << shift)));
         if (shift > 2) {
-            int rest = 8 - shift;
-            Memory.putByte(at + 1, (byte) ((Memory.getByte(at + 1) & ~(63 >> rest)) | (run >> rest)));
+            int bitsInFirstByte = 8 - shift;
+            Memory.putByte(byteAddress + 1, (byte) ((Memory.getByte(byteAddress + 1) & ~(63 >> bitsInFirstByte))
+                    | (registerValue >> bitsInFirstByte)));
         }
     }
 
-    private boolean raiseSparseRegister(int register, int run) {
-        if (run > SPARSE_REGISTER_VALUE_MAX) {
-            return convertToDenseAndRaise(register, run);
+    private boolean raiseSparseRegister(int register, int registerValue) {
+        if (registerValue > SPARSE_REGISTER_VALUE_MAX) {
+            return convertToDenseAndRaise(register, registerValue);
         }
-        long end = address + length;
-        long at = address + HEADER_BYTES;
-        long before = at;
-        int first = 0;
-        while (at < end && register >= first + codeSpan(at, end)) {
-            first += codeSpan(at, end);
-            before = at;
-            at += codeBytes(at);
+        long endAddress = sketchAddress + sketchBytes;
+        long codeAddress = sketchAddress + HEADER_BYTES;
+        long previousCodeAddress = codeAddress;
+        int firstRegisterOfCode = 0;
+        while (codeAddress < endAddress && register >= firstRegisterOfCode + codeSpan(codeAddress, endAddress)) {
+            firstRegisterOfCode += codeSpan(codeAddress, endAddress);
+            previousCodeAddress = codeAddress;
+            codeAddress += codeBytes(codeAddress);
         }
-        if (at + codeBytes(at) > end) {
+        if (codeAddress + codeBytes(codeAddress) > endAddress) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
-        int old = isValueCode(at) ? codeValue(at) : 0;
-        if (old >= run) {
+        int oldValue = isValueCode(codeAddress) ? codeValue(codeAddress) : 0;
+        if (oldValue >= registerValue) {
             return false;
         }
-        int left = register - first;
-        int right = first + codeSpan(at, end) - 1 - register;
-        int leftBytes = codeBytesFor(left, old);
-        int rightBytes = codeBytesFor(right, old);
-        int more = leftBytes + 1 + rightBytes - codeBytes(at);
-        int grownBytes = more > 0 ? length + more : 0;
+        int registersBefore = register - firstRegisterOfCode;
+        int registersAfter = firstRegisterOfCode + codeSpan(codeAddress, endAddress) - 1 - register;
+        int leftBytes = codeBytesFor(registersBefore, oldValue);
+        int rightBytes = codeBytesFor(registersAfter, oldValue);
+        int growthBytes = leftBytes + 1 + rightBytes - codeBytes(codeAddress);
+        int grownBytes = growthBytes > 0 ? sketchBytes + growthBytes : 0;
         differsOnReplay |= (grownBytes > sparseBytesMax) != (grownBytes > replaySparseBytesMax);
         if (grownBytes > sparseBytesMax) {
-            return convertToDenseAndRaise(register, run);
+            return convertToDenseAndRaise(register, registerValue);
         }
-        long next = at + codeBytes(at);
-        if (next < end) {
-            Memory.move(next, next + more, end - next);
+        long nextCodeAddress = codeAddress + codeBytes(codeAddress);
+        if (nextCodeAddress < endAddress) {
+            Memory.move(nextCodeAddress, nextCodeAddress + growthBytes, endAddress - nextCodeAddress);
         }
-        putCode(at, left, leftBytes, old);
-        putValueCode(at + leftBytes, run, 1);
-        putCode(at + leftBytes + 1, right, rightBytes, old);
-        length += more;
-        mergeAdjacentCodes(before);
+        putCode(codeAddress, registersBefore, leftBytes, oldValue);
+        putValueCode(codeAddress + leftBytes, registerValue, 1);
+        putCode(codeAddress + leftBytes + 1, registersAfter, rightBytes, oldValue);
+        sketchBytes += growthBytes;
+        mergeAdjacentCodes(previousCodeAddress);
         return true;
     }
 
     /// Merges adjacent codes that have the same value. Like Redis, checks only five codes.
-    private void mergeAdjacentCodes(long from) {
-        long at = from;
-        for (int left = 5; left > 0 && at < address + length; left--) {
-            long next = at + 1;
-            if (!isValueCode(at)) {
-                at += codeBytes(at);
-            } else if (next < address + length
-                    && isValueCode(next)
-                    && codeValue(at) == codeValue(next)
-                    && valueCodeSpan(at) + valueCodeSpan(next) <= VALUE_CODE_SPAN_MAX) {
-                putValueCode(at, codeValue(at), valueCodeSpan(at) + valueCodeSpan(next));
-                Memory.move(next + 1, next, address + length - next - 1);
-                length--;
+    private void mergeAdjacentCodes(long startAddress) {
+        long codeAddress = startAddress;
+        for (int left = 5; left > 0 && codeAddress < sketchAddress + sketchBytes; left--) {
+            long nextCodeAddress = codeAddress + 1;
+            if (!isValueCode(codeAddress)) {
+                codeAddress += codeBytes(codeAddress);
+            } else if (nextCodeAddress < sketchAddress + sketchBytes
+                    && isValueCode(nextCodeAddress)
+                    && codeValue(codeAddress) == codeValue(nextCodeAddress)
+                    && valueCodeSpan(codeAddress) + valueCodeSpan(nextCodeAddress) <= VALUE_CODE_SPAN_MAX) {
+                putValueCode(
+                        codeAddress,
+                        codeValue(codeAddress),
+                        valueCodeSpan(codeAddress) + valueCodeSpan(nextCodeAddress));
+                Memory.move(nextCodeAddress + 1, nextCodeAddress, sketchAddress + sketchBytes - nextCodeAddress - 1);
+                sketchBytes--;
             } else {
-                at = next;
+                codeAddress = nextCodeAddress;
             }
         }
     }
 
-    private boolean convertToDenseAndRaise(int register, int run) {
+    private boolean convertToDenseAndRaise(int register, int registerValue) {
         convertToDense();
-        return raiseDenseRegister(address + HEADER_BYTES, register, run);
+        return raiseDenseRegister(sketchAddress + HEADER_BYTES, register, registerValue);
     }
 
     /// Makes the sketch dense, in a copy; returns false if it already was.
     boolean convertToDense() {
-        if (isDense(address)) {
+        if (isDense(sketchAddress)) {
             return false;
         }
         Memory.fill(denseCopyAddress, DENSE_BYTES, (byte) 0);
-        Memory.copy(address, denseCopyAddress, HEADER_BYTES);
-        Memory.putByte(denseCopyAddress + 4, (byte) DENSE);
-        long end = address + length;
+        Memory.copy(sketchAddress, denseCopyAddress, HEADER_BYTES);
+        Memory.putByte(denseCopyAddress + 4, (byte) DENSE_ENCODING);
+        long endAddress = sketchAddress + sketchBytes;
         int register = 0;
-        for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
-            int span = codeSpan(at, end);
+        for (long codeAddress = sketchAddress + HEADER_BYTES;
+                codeAddress < endAddress;
+                codeAddress += codeBytes(codeAddress)) {
+            int span = codeSpan(codeAddress, endAddress);
             if (register + span > REGISTER_COUNT) {
                 throw InvalidHyperLogLogException.CORRUPTED;
             }
-            if (isValueCode(at)) {
+            if (isValueCode(codeAddress)) {
                 for (int i = 0; i < span; i++) {
-                    putDenseRegister(denseCopyAddress + HEADER_BYTES, register + i, codeValue(at));
+                    putDenseRegister(denseCopyAddress + HEADER_BYTES, register + i, codeValue(codeAddress));
                 }
             }
             register += span;
@@ -307,35 +313,37 @@ final class HyperLogLogSketch {
         if (register != REGISTER_COUNT) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
-        address = denseCopyAddress;
-        length = DENSE_BYTES;
+        sketchAddress = denseCopyAddress;
+        sketchBytes = DENSE_BYTES;
         return true;
     }
 
     // The following methods read any sketch, at any address.
 
-    /// Merges a sketch into `registers`, an array with one byte for each register: each keeps the larger of the two
-    /// values.
-    static void mergeInto(long address, int length, long registers) {
+    /// Merges a sketch into `registersAddress`, an array with one byte for each register: each keeps the larger of
+    /// the two values.
+    static void mergeInto(long address, int length, long registersAddress) {
         if (isDense(address)) {
             for (int i = 0; i < REGISTER_COUNT; i += 8) {
-                long eight = eightDenseRegisters(address + HEADER_BYTES, i);
+                long packedRegisters = eightDenseRegisters(address + HEADER_BYTES, i);
                 for (int k = 0; k < 8; k++) {
-                    raiseByteRegister(registers + i + k, (int) (eight >>> (6 * k)) & 63);
+                    raiseByteRegister(registersAddress + i + k, (int) (packedRegisters >>> (6 * k)) & 63);
                 }
             }
             return;
         }
-        long end = address + length;
+        long endAddress = address + length;
         int register = 0;
-        for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
-            int span = codeSpan(at, end);
+        for (long codeAddress = address + HEADER_BYTES;
+                codeAddress < endAddress;
+                codeAddress += codeBytes(codeAddress)) {
+            int span = codeSpan(codeAddress, endAddress);
             if (register + span > REGISTER_COUNT) {
                 throw InvalidHyperLogLogException.CORRUPTED;
             }
-            if (isValueCode(at)) {
+            if (isValueCode(codeAddress)) {
                 for (int i = 0; i < span; i++) {
-                    raiseByteRegister(registers + register + i, codeValue(at));
+                    raiseByteRegister(registersAddress + register + i, codeValue(codeAddress));
                 }
             }
             register += span;
@@ -346,14 +354,14 @@ final class HyperLogLogSketch {
     }
 
     /// Eight registers from `register` on, which must be a multiple of eight, the first one in the lowest bits.
-    private static long eightDenseRegisters(long registers, int register) {
-        long at = registers + register * 6 / 8;
-        return (Memory.getInt(at) & 0xffff_ffffL) | ((Memory.getShort(at + 4) & 0xffffL) << 32);
+    private static long eightDenseRegisters(long registersAddress, int register) {
+        long byteAddress = registersAddress + register * 6 / 8;
+        return (Memory.getInt(byteAddress) & 0xffff_ffffL) | ((Memory.getShort(byteAddress + 4) & 0xffffL) << 32);
     }
 
-    private static void raiseByteRegister(long at, int run) {
-        if (run > Memory.getByte(at)) {
-            Memory.putByte(at, (byte) run);
+    private static void raiseByteRegister(long registerAddress, int registerValue) {
+        if (registerValue > Memory.getByte(registerAddress)) {
+            Memory.putByte(registerAddress, (byte) registerValue);
         }
     }
 
@@ -361,18 +369,20 @@ final class HyperLogLogSketch {
     static void fillHistogram(long address, int length, int[] histogram) {
         if (isDense(address)) {
             for (int i = 0; i < REGISTER_COUNT; i += 8) {
-                long eight = eightDenseRegisters(address + HEADER_BYTES, i);
+                long packedRegisters = eightDenseRegisters(address + HEADER_BYTES, i);
                 for (int k = 0; k < 8; k++) {
-                    histogram[(int) (eight >>> (6 * k)) & 63]++;
+                    histogram[(int) (packedRegisters >>> (6 * k)) & 63]++;
                 }
             }
             return;
         }
-        long end = address + length;
+        long endAddress = address + length;
         int register = 0;
-        for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
-            int span = codeSpan(at, end);
-            histogram[isValueCode(at) ? codeValue(at) : 0] += span;
+        for (long codeAddress = address + HEADER_BYTES;
+                codeAddress < endAddress;
+                codeAddress += codeBytes(codeAddress)) {
+            int span = codeSpan(codeAddress, endAddress);
+            histogram[isValueCode(codeAddress) ? codeValue(codeAddress) : 0] += span;
             register += span;
             if (register > REGISTER_COUNT) {
                 break;
@@ -389,82 +399,84 @@ final class HyperLogLogSketch {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
         var text = new StringBuilder();
-        long end = address + length;
-        for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
+        long endAddress = address + length;
+        for (long codeAddress = address + HEADER_BYTES;
+                codeAddress < endAddress;
+                codeAddress += codeBytes(codeAddress)) {
             if (!text.isEmpty()) {
                 text.append(' ');
             }
-            if (isValueCode(at)) {
-                text.append("v:").append(codeValue(at)).append(',');
+            if (isValueCode(codeAddress)) {
+                text.append("v:").append(codeValue(codeAddress)).append(',');
             } else {
-                text.append(codeBytes(at) == 2 ? "Z:" : "z:");
+                text.append(codeBytes(codeAddress) == 2 ? "Z:" : "z:");
             }
-            text.append(codeSpan(at, end));
+            text.append(codeSpan(codeAddress, endAddress));
         }
         return text.toString();
     }
 
     // The following methods read the codes of sparse registers.
 
-    private static boolean isValueCode(long at) {
-        return Memory.getByte(at) < 0;
+    private static boolean isValueCode(long codeAddress) {
+        return Memory.getByte(codeAddress) < 0;
     }
 
-    private static int codeBytes(long at) {
-        return (Memory.getByte(at) & 0xc0) == 0x40 ? 2 : 1;
+    private static int codeBytes(long codeAddress) {
+        return (Memory.getByte(codeAddress) & 0xc0) == 0x40 ? 2 : 1;
     }
 
     /// How many registers the code describes.
     ///
-    /// @param end the address after the last code; a missing second byte counts as 0
-    private static int codeSpan(long at, long end) {
-        int code = Memory.getByte(at);
+    /// @param endAddress the address after the last code; a missing second byte counts as 0
+    private static int codeSpan(long codeAddress, long endAddress) {
+        int code = Memory.getByte(codeAddress);
         if (code < 0) {
-            return valueCodeSpan(at);
+            return valueCodeSpan(codeAddress);
         }
         if (code < 0x40) {
             return code + 1;
         }
-        int second = at + 1 < end ? Memory.getByte(at + 1) & 0xff : 0;
-        return ((code & 63) << 8) + second + 1;
+        int secondByte = codeAddress + 1 < endAddress ? Memory.getByte(codeAddress + 1) & 0xff : 0;
+        return ((code & 63) << 8) + secondByte + 1;
     }
 
-    private static int valueCodeSpan(long at) {
-        return (Memory.getByte(at) & 3) + 1;
+    private static int valueCodeSpan(long codeAddress) {
+        return (Memory.getByte(codeAddress) & 3) + 1;
     }
 
-    private static int codeValue(long at) {
-        return ((Memory.getByte(at) >> 2) & 31) + 1;
+    private static int codeValue(long codeAddress) {
+        return ((Memory.getByte(codeAddress) >> 2) & 31) + 1;
     }
 
     /// The size of the code for this many registers.
     ///
-    /// @param run the value of these registers
-    private static int codeBytesFor(int span, int run) {
+    /// @param registerValue the value of these registers
+    private static int codeBytesFor(int span, int registerValue) {
         if (span == 0) {
             return 0;
         }
-        return run == 0 && span > SHORT_ZERO_CODE_SPAN_MAX ? 2 : 1;
+        return registerValue == 0 && span > SHORT_ZERO_CODE_SPAN_MAX ? 2 : 1;
     }
 
-    private static void putCode(long at, int span, int bytes, int run) {
-        if (span > 0 && run > 0) {
-            putValueCode(at, run, span);
+    private static void putCode(long codeAddress, int span, int bytes, int registerValue) {
+        if (span > 0 && registerValue > 0) {
+            putValueCode(codeAddress, registerValue, span);
         } else if (span > 0) {
-            putZeroCode(at, span, bytes);
+            putZeroCode(codeAddress, span, bytes);
         }
     }
 
-    private static void putValueCode(long at, int run, int span) {
-        Memory.putByte(at, (byte) (0x80 | ((run - 1) << 2) | (span - 1)));
+    private static void putValueCode(long codeAddress, int registerValue, int span) {
+        Memory.putByte(codeAddress, (byte) (0x80 | ((registerValue - 1) << 2) | (span - 1)));
     }
 
-    private static void putZeroCode(long at, int span, int bytes) {
+    private static void putZeroCode(long codeAddress, int span, int bytes) {
         if (bytes == 1) {
-            Memory.putByte(at, (byte) (span - 1));
+            Memory.putByte(codeAddress, (byte) (span - 1));
         } else {
-            Memory.putByte(at, (byte) (0x40 | ((span - 1) >> 8)));
-            Memory.putByte(at + 1, (byte) (span - 1));
+            Memory.putByte(codeAddress, (byte) (0x40 | ((span - 1) >> 8)));
+            Memory.putByte(codeAddress + 1, (byte) (span - 1));
         }
     }
 }

@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
 /// Every method needs the locks of the keys' slots. They throw a [WrongTypeException] if a key has another type, and an
 /// [InvalidHyperLogLogException] if the string is not a valid HyperLogLog; nothing was changed then.
 public final class HyperLogLogs {
-    private static final int CODES_SKIPPED_PER_STEP = 150;
+    private static final int SPARSE_BYTES_PER_WORK_STEP = 150;
 
     private final RecordAccess access;
     private final KeyTable table;
     private final Strings strings;
     private final HyperLogLogSketch sketch = new HyperLogLogSketch();
-    private final int[] histogram = new int[64];
+    private final int[] registerHistogram = new int[64];
     private @Nullable MemorySegment unionMemory;
     private long unionRegistersAddress;
     private boolean isUnionDense;
     private final Slice valueView = new Slice();
-    private boolean isChanged;
+    private boolean hasSketchChanged;
 
     HyperLogLogs(RecordAccess access, Strings strings) {
         this.access = access;
@@ -33,23 +33,23 @@ public final class HyperLogLogs {
 
     /// The registers if the string is a HyperLogLog; otherwise the string itself. Needs no lock.
     public static Slice withoutCachedCount(Slice string) {
-        int header = HyperLogLogSketch.HEADER_BYTES;
+        int headerBytes = HyperLogLogSketch.HEADER_BYTES;
         return HyperLogLogSketch.isSketch(string.address(), string.length())
-                ? new Slice().point(string.address() + header, string.length() - header)
+                ? new Slice().point(string.address() + headerBytes, string.length() - headerBytes)
                 : string;
     }
 
     /// Begins to add elements to a key, which is created if needed. The caller must use no other key until it calls
     /// [#finishAdding(Slice)] or [#mergeUnionInto(Slice)].
     public void openForAdding(Slice key) {
-        long record = strings.findForWrite(key);
-        isChanged = record == 0;
-        if (record == 0) {
+        long recordAddress = strings.findForWrite(key);
+        hasSketchChanged = recordAddress == 0;
+        if (recordAddress == 0) {
             sketch.createEmpty(sparseBytesMax());
             return;
         }
-        requireSketch(record);
-        sketch.open(KeyRecord.valueAddress(record), KeyRecord.valueLength(record), sparseBytesMax());
+        requireSketch(recordAddress);
+        sketch.open(KeyRecord.valueAddress(recordAddress), KeyRecord.valueLength(recordAddress), sparseBytesMax());
     }
 
     /// Ignores `hll-sparse-max-bytes` for the open key, because a replay must give the same bytes with any setting.
@@ -65,74 +65,77 @@ public final class HyperLogLogs {
 
     /// The most work, in units of 100 ns, of raising so many registers of the open key. In a sparse sketch, each
     /// search for a register starts at the first code.
-    public long estimateRegisterUpdateWork(long count) {
+    public long estimateRegisterUpdateWork(long registerUpdateCount) {
         if (HyperLogLogSketch.isDense(sketch.address())) {
             return 0;
         }
-        long grownBytes = Math.min(sketch.length() + 3 * count, sketch.sparseBytesMax());
-        return count * Math.max(sketch.length(), grownBytes) / CODES_SKIPPED_PER_STEP;
+        long grownBytes = Math.min(sketch.length() + 3 * registerUpdateCount, sketch.sparseBytesMax());
+        return registerUpdateCount * Math.max(sketch.length(), grownBytes) / SPARSE_BYTES_PER_WORK_STEP;
     }
 
     /// Adds an element to the open key.
     public void add(Slice element) {
-        isChanged |= sketch.add(element);
+        hasSketchChanged |= sketch.add(element);
     }
 
     /// Stores the added elements.
     ///
     /// @return whether the key is new or a register has changed
     public boolean finishAdding(Slice key) {
-        if (isChanged) {
+        if (hasSketchChanged) {
             sketch.invalidateCardinality();
             storeSketch(key);
         }
-        return isChanged;
+        return hasSketchChanged;
     }
 
     private void storeSketch(Slice key) {
-        long record = table.find(key);
+        long recordAddress = table.find(key);
         if (sketch.needsWriteBack()) {
             int length = sketch.length();
-            record = record == 0 ? strings.create(key, length) : table.resizeValue(record, length, false);
-            Memory.copy(sketch.address(), KeyRecord.valueAddress(record), length);
+            recordAddress = recordAddress == 0
+                    ? strings.createStringRecord(key, length)
+                    : table.resizeValue(recordAddress, length, false);
+            Memory.copy(sketch.address(), KeyRecord.valueAddress(recordAddress), length);
         }
-        KeyRecord.setKind(record, Strings.EDITED_IN_PLACE_KIND);
+        KeyRecord.setKind(recordAddress, Strings.EDITED_IN_PLACE_KIND);
         access.reportChange(key, Event.PFADD);
     }
 
     /// The estimated number of elements; 0 if there is no key.
     public long count(Slice key) {
-        long record = readSketchRecord(key);
-        return record == 0 ? 0 : count(record);
+        long recordAddress = readSketchRecord(key);
+        return recordAddress == 0 ? 0 : count(recordAddress);
     }
 
-    private long count(long record) {
-        long address = KeyRecord.valueAddress(record);
-        long known = HyperLogLogSketch.cachedCardinality(address);
-        if (known >= 0) {
-            return known;
+    private long count(long recordAddress) {
+        long sketchAddress = KeyRecord.valueAddress(recordAddress);
+        long cachedCount = HyperLogLogSketch.cachedCardinality(sketchAddress);
+        if (cachedCount >= 0) {
+            return cachedCount;
         }
-        Arrays.fill(histogram, 0);
-        HyperLogLogSketch.fillHistogram(address, KeyRecord.valueLength(record), histogram);
-        return Cardinality.estimate(histogram);
+        Arrays.fill(registerHistogram, 0);
+        HyperLogLogSketch.fillHistogram(sketchAddress, KeyRecord.valueLength(recordAddress), registerHistogram);
+        return Cardinality.estimate(registerHistogram);
     }
 
     /// Like [#count(Slice)], and caches the result in the value. That does not count as a change, but the
     /// listener must journal it, because string commands can read these bytes.
     public long countAndCache(Slice key) {
-        long record = readSketchRecord(key);
-        if (record == 0) {
+        long recordAddress = readSketchRecord(key);
+        if (recordAddress == 0) {
             return 0;
         }
-        long counted = count(record);
-        long address = KeyRecord.valueAddress(record);
-        if (HyperLogLogSketch.cachedCardinality(address) < 0) {
+        long cardinality = count(recordAddress);
+        long sketchAddress = KeyRecord.valueAddress(recordAddress);
+        if (HyperLogLogSketch.cachedCardinality(sketchAddress) < 0) {
             table.copyToSnapshotBeforeChange();
-            HyperLogLogSketch.setCachedCardinality(address, counted);
-            int at = HyperLogLogSketch.CARDINALITY_OFFSET;
-            access.reportCachedResult(key, at, valueView.point(address + at, Long.BYTES));
+            HyperLogLogSketch.setCachedCardinality(sketchAddress, cardinality);
+            int cardinalityOffset = HyperLogLogSketch.CARDINALITY_OFFSET;
+            access.reportCachedResult(
+                    key, cardinalityOffset, valueView.point(sketchAddress + cardinalityOffset, Long.BYTES));
         }
-        return counted;
+        return cardinality;
     }
 
     /// Begins a union of keys.
@@ -147,14 +150,14 @@ public final class HyperLogLogs {
 
     /// Adds the elements of a key to the union; a missing key has none.
     ///
-    /// @param isStored whether [#mergeUnionInto(Slice)] will store the union
-    public void addToUnion(Slice key, boolean isStored) {
-        long record = requireSketchIfPresent(
-                isStored ? access.readSourceForWrite(key, Type.STRING) : access.read(key, Type.STRING));
-        if (record != 0) {
-            long address = KeyRecord.valueAddress(record);
-            isUnionDense |= HyperLogLogSketch.isDense(address);
-            HyperLogLogSketch.mergeInto(address, KeyRecord.valueLength(record), unionRegistersAddress);
+    /// @param storesResult whether [#mergeUnionInto(Slice)] will store the union
+    public void addToUnion(Slice key, boolean storesResult) {
+        long recordAddress = requireSketchIfPresent(
+                storesResult ? access.readSourceForWrite(key, Type.STRING) : access.read(key, Type.STRING));
+        if (recordAddress != 0) {
+            long sketchAddress = KeyRecord.valueAddress(recordAddress);
+            isUnionDense |= HyperLogLogSketch.isDense(sketchAddress);
+            HyperLogLogSketch.mergeInto(sketchAddress, KeyRecord.valueLength(recordAddress), unionRegistersAddress);
         }
     }
 
@@ -164,11 +167,11 @@ public final class HyperLogLogs {
     }
 
     private int[] histogramOfUnion() {
-        Arrays.fill(histogram, 0);
+        Arrays.fill(registerHistogram, 0);
         for (int i = 0; i < HyperLogLogSketch.REGISTER_COUNT; i++) {
-            histogram[Memory.getByte(unionRegistersAddress + i)]++;
+            registerHistogram[Memory.getByte(unionRegistersAddress + i)]++;
         }
-        return histogram;
+        return registerHistogram;
     }
 
     /// Like [#estimateRegisterUpdateWork(long)], for [#mergeUnionInto(Slice)].
@@ -183,9 +186,9 @@ public final class HyperLogLogs {
             sketch.convertToDense();
         }
         for (int i = 0; i < HyperLogLogSketch.REGISTER_COUNT; i++) {
-            int run = Memory.getByte(unionRegistersAddress + i);
-            if (run > 0) {
-                sketch.raiseRegister(i, run);
+            int registerValue = Memory.getByte(unionRegistersAddress + i);
+            if (registerValue > 0) {
+                sketch.raiseRegister(i, registerValue);
             }
         }
         sketch.invalidateCardinality();
@@ -200,8 +203,9 @@ public final class HyperLogLogs {
 
     /// The codes of a sparse sketch as text.
     public String describeSparseCodes(Slice key) {
-        long record = readSketchRecord(key);
-        return HyperLogLogSketch.describeSparseCodes(KeyRecord.valueAddress(record), KeyRecord.valueLength(record));
+        long recordAddress = readSketchRecord(key);
+        return HyperLogLogSketch.describeSparseCodes(
+                KeyRecord.valueAddress(recordAddress), KeyRecord.valueLength(recordAddress));
     }
 
     /// Converts a sparse sketch to a dense one; returns whether it was sparse.
@@ -215,16 +219,16 @@ public final class HyperLogLogs {
     }
 
     /// A register of a dense sketch.
-    public int denseRegister(Slice key, int index) {
+    public int denseRegister(Slice key, int registerIndex) {
         return HyperLogLogSketch.denseRegister(
-                KeyRecord.valueAddress(readSketchRecord(key)) + HyperLogLogSketch.HEADER_BYTES, index);
+                KeyRecord.valueAddress(readSketchRecord(key)) + HyperLogLogSketch.HEADER_BYTES, registerIndex);
     }
 
     /// Tests the algorithms with temporary sketches.
     ///
     /// @return a description of the error, or null
     public @Nullable String selfTest() {
-        return new HyperLogLogSelfTest().run();
+        return new HyperLogLogSelfTest().findFailure();
     }
 
     private int sparseBytesMax() {
@@ -235,15 +239,15 @@ public final class HyperLogLogs {
         return requireSketchIfPresent(access.read(key, Type.STRING));
     }
 
-    private static long requireSketchIfPresent(long record) {
-        if (record != 0) {
-            requireSketch(record);
+    private static long requireSketchIfPresent(long recordAddress) {
+        if (recordAddress != 0) {
+            requireSketch(recordAddress);
         }
-        return record;
+        return recordAddress;
     }
 
-    private static void requireSketch(long record) {
-        if (!HyperLogLogSketch.isSketch(KeyRecord.valueAddress(record), KeyRecord.valueLength(record))) {
+    private static void requireSketch(long recordAddress) {
+        if (!HyperLogLogSketch.isSketch(KeyRecord.valueAddress(recordAddress), KeyRecord.valueLength(recordAddress))) {
             throw InvalidHyperLogLogException.NOT_A_HYPERLOGLOG;
         }
     }

@@ -20,18 +20,18 @@ final class Intset {
     private Intset() {}
 
     /// Writes an empty set.
-    static void create(long intset) {
-        Memory.putInt(intset, 2);
-        Memory.putInt(intset + 4, 0);
+    static void create(long intsetAddress) {
+        Memory.putInt(intsetAddress, 2);
+        Memory.putInt(intsetAddress + 4, 0);
     }
 
-    static int count(long intset) {
-        return Memory.getInt(intset + 4);
+    static int count(long intsetAddress) {
+        return Memory.getInt(intsetAddress + 4);
     }
 
     /// Size of the whole block in bytes.
-    static long bytes(long intset) {
-        return bytes(width(intset), count(intset));
+    static long bytes(long intsetAddress) {
+        return bytes(elementBytes(intsetAddress), count(intsetAddress));
     }
 
     /// Size of an empty block in bytes.
@@ -40,19 +40,19 @@ final class Intset {
     }
 
     /// Size of the block after adding a number that it does not contain.
-    static long bytesAfterAdding(long intset, long number) {
-        return bytes(Math.max(width(intset), widthOf(number)), count(intset) + 1);
+    static long bytesAfterAdding(long intsetAddress, long number) {
+        return bytes(Math.max(elementBytes(intsetAddress), elementBytesFor(number)), count(intsetAddress) + 1);
     }
 
     private static long bytes(int width, int count) {
         return HEADER_BYTES + (long) width * count;
     }
 
-    private static int width(long intset) {
-        return Memory.getInt(intset);
+    private static int elementBytes(long intsetAddress) {
+        return Memory.getInt(intsetAddress);
     }
 
-    private static int widthOf(long number) {
+    private static int elementBytesFor(long number) {
         if (number == (short) number) {
             return 2;
         }
@@ -60,12 +60,12 @@ final class Intset {
     }
 
     /// The number at an index from 0, in ascending order.
-    static long at(long intset, int index) {
-        return get(intset, width(intset), index);
+    static long at(long intsetAddress, int index) {
+        return get(intsetAddress, elementBytes(intsetAddress), index);
     }
 
-    private static long get(long intset, int width, int index) {
-        long address = intset + HEADER_BYTES + (long) width * index;
+    private static long get(long intsetAddress, int width, int index) {
+        long address = intsetAddress + HEADER_BYTES + (long) width * index;
         return switch (width) {
             case 2 -> Memory.getShort(address);
             case 4 -> Memory.getInt(address);
@@ -73,8 +73,8 @@ final class Intset {
         };
     }
 
-    private static void put(long intset, int width, int index, long number) {
-        long address = intset + HEADER_BYTES + (long) width * index;
+    private static void put(long intsetAddress, int width, int index, long number) {
+        long address = intsetAddress + HEADER_BYTES + (long) width * index;
         switch (width) {
             case 2 -> Memory.putShort(address, (short) number);
             case 4 -> Memory.putInt(address, (int) number);
@@ -82,21 +82,21 @@ final class Intset {
         }
     }
 
-    static boolean has(long intset, long number) {
-        return binarySearch(intset, number) >= 0;
+    static boolean has(long intsetAddress, long number) {
+        return binarySearch(intsetAddress, number) >= 0;
     }
 
     /// The index of the number; if it is missing, −1 minus the index at which to insert it.
-    static int binarySearch(long intset, long number) {
+    static int binarySearch(long intsetAddress, long number) {
         int low = 0;
-        int high = count(intset) - 1;
+        int high = count(intsetAddress) - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            int order = Long.compare(at(intset, middle), number);
-            if (order == 0) {
+            int comparison = Long.compare(at(intsetAddress, middle), number);
+            if (comparison == 0) {
                 return middle;
             }
-            if (order < 0) {
+            if (comparison < 0) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
@@ -107,31 +107,31 @@ final class Intset {
 
     /// Adds a number that is not in the set. The block must be at least [#bytesAfterAdding(long, long)] bytes
     /// long.
-    static void add(long intset, long number) {
-        int before = width(intset);
-        int width = Math.max(before, widthOf(number));
-        int count = count(intset);
-        int place = -1 - binarySearch(intset, number);
-        if (width == before) {
-            long address = intset + HEADER_BYTES + (long) width * place;
-            Memory.move(address, address + width, (long) width * (count - place));
+    static void add(long intsetAddress, long number) {
+        int oldWidth = elementBytes(intsetAddress);
+        int width = Math.max(oldWidth, elementBytesFor(number));
+        int count = count(intsetAddress);
+        int insertionIndex = -1 - binarySearch(intsetAddress, number);
+        if (width == oldWidth) {
+            long address = intsetAddress + HEADER_BYTES + (long) width * insertionIndex;
+            Memory.move(address, address + width, (long) width * (count - insertionIndex));
         } else {
             // From the end, so that no number is overwritten before it was read.
             for (int i = count - 1; i >= 0; i--) {
-                put(intset, width, i >= place ? i + 1 : i, get(intset, before, i));
+                put(intsetAddress, width, i >= insertionIndex ? i + 1 : i, get(intsetAddress, oldWidth, i));
             }
-            Memory.putInt(intset, width);
+            Memory.putInt(intsetAddress, width);
         }
-        put(intset, width, place, number);
-        Memory.putInt(intset + 4, count + 1);
+        put(intsetAddress, width, insertionIndex, number);
+        Memory.putInt(intsetAddress + 4, count + 1);
     }
 
     /// Removes the number at an index.
-    static void removeAt(long intset, int index) {
-        int width = width(intset);
-        int count = count(intset);
-        long address = intset + HEADER_BYTES + (long) width * index;
+    static void removeAt(long intsetAddress, int index) {
+        int width = elementBytes(intsetAddress);
+        int count = count(intsetAddress);
+        long address = intsetAddress + HEADER_BYTES + (long) width * index;
         Memory.move(address + width, address, (long) width * (count - 1 - index));
-        Memory.putInt(intset + 4, count - 1);
+        Memory.putInt(intsetAddress + 4, count - 1);
     }
 }

@@ -17,10 +17,10 @@ public interface KeyChangeListener {
         public void onAdditionalEvent(int database, Slice key, Event event) {}
 
         @Override
-        public void beforeRemoval(int database, Slice key, Removal why) {}
+        public void beforeRemoval(int database, Slice key, Removal reason) {}
 
         @Override
-        public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {}
+        public void fieldsExpired(int database, Slice key, FieldNames fields, boolean removesKey) {}
     };
 
     /// Called when a command has created, changed or deleted a key, but only while
@@ -67,8 +67,8 @@ public interface KeyChangeListener {
     /// Called before a temporary result gets another element. May throw to stop the command.
     ///
     /// @param bytes the memory of that element
-    /// @param laterBytes the memory that is needed in addition to complete the result
-    default void beforeResultGrows(long bytes, long laterBytes) {}
+    /// @param bytesNeededToFinish the memory that is needed in addition to complete the result
+    default void beforeResultGrows(long bytes, long bytesNeededToFinish) {}
 
     /// Like [#beforeRemoval(int, Slice, Removal)], but for expired fields of a hash.
     ///

@@ -36,104 +36,105 @@ final class KeyRecord {
 
     private KeyRecord() {}
 
-    static long header(long record) {
-        return Memory.getLong(record);
+    static long header(long recordAddress) {
+        return Memory.getLong(recordAddress);
     }
 
-    static int type(long record) {
-        return (int) header(record) & 15;
+    static int type(long recordAddress) {
+        return (int) header(recordAddress) & 15;
     }
 
-    static int encoding(long record) {
-        return (int) (header(record) >>> 4) & 15;
+    static int encoding(long recordAddress) {
+        return (int) (header(recordAddress) >>> 4) & 15;
     }
 
     /// The type and encoding of the record, see [Encoding#kind(int, int)].
-    static int kind(long record) {
-        return (int) header(record) & 0xff;
+    static int kind(long recordAddress) {
+        return (int) header(recordAddress) & 0xff;
     }
 
     /// Changes the kind. The bytes of the value must already match it.
-    static void setKind(long record, int kind) {
-        Memory.putByte(record, (byte) kind);
+    static void setKind(long recordAddress, int kind) {
+        Memory.putByte(recordAddress, (byte) kind);
     }
 
-    static boolean isString(long record) {
-        return type(record) == Type.STRING;
+    static boolean isString(long recordAddress) {
+        return type(recordAddress) == Type.STRING;
     }
 
-    static boolean expires(long record) {
-        return (header(record) & HAS_EXPIRY) != 0;
+    static boolean expires(long recordAddress) {
+        return (header(recordAddress) & HAS_EXPIRY) != 0;
     }
 
     /// [ExpiryTime#NONE] if the key does not expire.
-    static long expiresAt(long record) {
-        return expires(record) ? Memory.getLong(record + HEADER_BYTES) : ExpiryTime.NONE;
+    static long expiresAt(long recordAddress) {
+        return expires(recordAddress) ? Memory.getLong(recordAddress + HEADER_BYTES) : ExpiryTime.NONE;
     }
 
     /// Changes the expiry time. The key must have one already.
-    static void setExpiresAt(long record, long atMs) {
-        Memory.putLong(record + HEADER_BYTES, atMs);
+    static void setExpiresAt(long recordAddress, long atMs) {
+        Memory.putLong(recordAddress + HEADER_BYTES, atMs);
     }
 
-    static boolean isInSnapshot(long record) {
-        return (header(record) & IS_IN_SNAPSHOT) != 0;
+    static boolean isInSnapshot(long recordAddress) {
+        return (header(recordAddress) & IS_IN_SNAPSHOT) != 0;
     }
 
-    static void setInSnapshot(long record, boolean isInSnapshot) {
-        long header = header(record);
-        Memory.putLong(record, isInSnapshot ? header | IS_IN_SNAPSHOT : header & ~IS_IN_SNAPSHOT);
+    static void setInSnapshot(long recordAddress, boolean isInSnapshot) {
+        long headerBits = header(recordAddress);
+        Memory.putLong(recordAddress, isInSnapshot ? headerBits | IS_IN_SNAPSHOT : headerBits & ~IS_IN_SNAPSHOT);
     }
 
-    static boolean isExpired(long record, long nowMs) {
-        return expires(record) && Memory.getLong(record + HEADER_BYTES) <= nowMs;
+    static boolean isExpired(long recordAddress, long nowMs) {
+        return expires(recordAddress) && Memory.getLong(recordAddress + HEADER_BYTES) <= nowMs;
     }
 
-    static int keyLength(long record) {
-        return keyLength(record, header(record));
+    static int keyLength(long recordAddress) {
+        return keyLength(recordAddress, header(recordAddress));
     }
 
-    private static int keyLength(long record, long header) {
-        return (header & HAS_LONG_LENGTHS) != 0
-                ? Memory.getInt(lengthsAddress(record, header))
-                : (int) (header >>> 16) & 0xffff;
+    private static int keyLength(long recordAddress, long headerBits) {
+        return (headerBits & HAS_LONG_LENGTHS) != 0
+                ? Memory.getInt(lengthsAddress(recordAddress, headerBits))
+                : (int) (headerBits >>> 16) & 0xffff;
     }
 
-    static int valueLength(long record) {
-        long header = header(record);
-        return (header & HAS_LONG_LENGTHS) != 0
-                ? Memory.getInt(lengthsAddress(record, header) + 4)
-                : (int) (header >>> 32) & 0xff;
+    static int valueLength(long recordAddress) {
+        long headerBits = header(recordAddress);
+        return (headerBits & HAS_LONG_LENGTHS) != 0
+                ? Memory.getInt(lengthsAddress(recordAddress, headerBits) + 4)
+                : (int) (headerBits >>> 32) & 0xff;
     }
 
-    static long keyAddress(long record) {
-        return record + keyOffset(header(record));
+    static long keyAddress(long recordAddress) {
+        return recordAddress + keyOffset(header(recordAddress));
     }
 
-    static long valueAddress(long record) {
-        return keyAddress(record) + keyLength(record);
+    static long valueAddress(long recordAddress) {
+        return keyAddress(recordAddress) + keyLength(recordAddress);
     }
 
-    static boolean keyEquals(long record, long address, int length) {
-        long header = header(record);
-        return keyLength(record, header) == length && Memory.equal(record + keyOffset(header), address, length);
+    static boolean keyEquals(long recordAddress, long address, int length) {
+        long headerBits = header(recordAddress);
+        return keyLength(recordAddress, headerBits) == length
+                && Memory.equal(recordAddress + keyOffset(headerBits), address, length);
     }
 
-    static Slice key(long record, Slice view) {
-        return view.point(keyAddress(record), keyLength(record));
+    static Slice key(long recordAddress, Slice view) {
+        return view.point(keyAddress(recordAddress), keyLength(recordAddress));
     }
 
-    static Slice value(long record, Slice view) {
-        return view.point(valueAddress(record), valueLength(record));
+    static Slice value(long recordAddress, Slice view) {
+        return view.point(valueAddress(recordAddress), valueLength(recordAddress));
     }
 
     /// The allocated size of the record in bytes.
-    static long allocatedBytes(long record) {
-        long header = header(record);
-        if ((header & HAS_SPARE_CAPACITY) != 0) {
-            return Memory.getLong(lengthsAddress(record, header) + 8);
+    static long allocatedBytes(long recordAddress) {
+        long headerBits = header(recordAddress);
+        if ((headerBits & HAS_SPARE_CAPACITY) != 0) {
+            return Memory.getLong(lengthsAddress(recordAddress, headerBits) + 8);
         }
-        return keyOffset(header) + (long) keyLength(record) + valueLength(record);
+        return keyOffset(headerBits) + (long) keyLength(recordAddress) + valueLength(recordAddress);
     }
 
     /// Converts a value's length to an int, after checking that a record can hold it.
@@ -148,20 +149,21 @@ final class KeyRecord {
     }
 
     /// The size in bytes that a record with these properties needs.
-    static long neededBytes(long options, int keyLength, long valueLength) {
-        return keyOffset(options) + keyLength + valueLength;
+    static long neededBytes(long layoutFlags, int keyLength, long valueLength) {
+        return keyOffset(layoutFlags) + keyLength + valueLength;
     }
 
     /// The options that a record needs for these lengths.
     static long layoutFlagsFor(int keyLength, long valueLength, boolean expires, boolean hasSpareCapacity) {
-        boolean isLong = hasSpareCapacity || keyLength > SHORT_KEY_LENGTH_MAX || valueLength > SHORT_VALUE_LENGTH_MAX;
+        boolean hasLongLengths =
+                hasSpareCapacity || keyLength > SHORT_KEY_LENGTH_MAX || valueLength > SHORT_VALUE_LENGTH_MAX;
         return (expires ? HAS_EXPIRY : 0)
-                | (isLong ? HAS_LONG_LENGTHS : 0)
+                | (hasLongLengths ? HAS_LONG_LENGTHS : 0)
                 | (hasSpareCapacity ? HAS_SPARE_CAPACITY : 0);
     }
 
-    static long layoutFlags(long record) {
-        return header(record) & LAYOUT_FLAGS_MASK;
+    static long layoutFlags(long recordAddress) {
+        return header(recordAddress) & LAYOUT_FLAGS_MASK;
     }
 
     /// Writes everything except the key and the value, whose addresses are then [#keyAddress(long)] and
@@ -170,58 +172,59 @@ final class KeyRecord {
     /// @param kind the result of [Encoding#kind(int, int)]; for a string, [Type#STRING] or
     ///     [Strings#EDITED_IN_PLACE_KIND]
     static void writeMetadata(
-            long record,
+            long recordAddress,
             int kind,
-            long options,
+            long layoutFlags,
             int keyLength,
             int valueLength,
             long expiresAtMs,
-            long capacity,
+            long capacityBytes,
             int usageMark) {
-        boolean isLong = (options & HAS_LONG_LENGTHS) != 0;
-        long at = record + HEADER_BYTES;
+        boolean hasLongLengths = (layoutFlags & HAS_LONG_LENGTHS) != 0;
+        long writeAddress = recordAddress + HEADER_BYTES;
         Memory.putLong(
-                record,
+                recordAddress,
                 kind
-                        | options
+                        | layoutFlags
                         | ((keyLength & 0xffffL) << 16)
-                        | (isLong ? 0 : ((long) valueLength << 32))
+                        | (hasLongLengths ? 0 : ((long) valueLength << 32))
                         | ((long) (usageMark & USAGE_MARK_MASK) << USAGE_MARK_SHIFT));
-        if ((options & HAS_EXPIRY) != 0) {
-            Memory.putLong(at, expiresAtMs);
-            at += 8;
+        if ((layoutFlags & HAS_EXPIRY) != 0) {
+            Memory.putLong(writeAddress, expiresAtMs);
+            writeAddress += 8;
         }
-        if (isLong) {
-            Memory.putInt(at, keyLength);
-            Memory.putInt(at + 4, valueLength);
-            if ((options & HAS_SPARE_CAPACITY) != 0) {
-                Memory.putLong(at + 8, capacity);
+        if (hasLongLengths) {
+            Memory.putInt(writeAddress, keyLength);
+            Memory.putInt(writeAddress + 4, valueLength);
+            if ((layoutFlags & HAS_SPARE_CAPACITY) != 0) {
+                Memory.putLong(writeAddress + 8, capacityBytes);
             }
         }
     }
 
     /// Changes the length of the value. The options for the new length must be the same, and the block must have room.
-    static void setValueLength(long record, int length) {
-        long header = header(record);
-        if ((header & HAS_LONG_LENGTHS) != 0) {
-            Memory.putInt(lengthsAddress(record, header) + 4, length);
+    static void setValueLength(long recordAddress, int length) {
+        long headerBits = header(recordAddress);
+        if ((headerBits & HAS_LONG_LENGTHS) != 0) {
+            Memory.putInt(lengthsAddress(recordAddress, headerBits) + 4, length);
         } else {
-            Memory.putByte(record + 4, (byte) length);
+            Memory.putByte(recordAddress + 4, (byte) length);
         }
     }
 
     /// When the key was last used, in seconds modulo 2²⁴.
-    static int usageMark(long record) {
-        return (int) (header(record) >>> USAGE_MARK_SHIFT);
+    static int usageMark(long recordAddress) {
+        return (int) (header(recordAddress) >>> USAGE_MARK_SHIFT);
     }
 
     /// Marks the record as used. Writes only if the time has changed.
-    static void setUsageMark(long record, int usageMark) {
-        long header = header(record);
-        if ((int) (header >>> USAGE_MARK_SHIFT) != usageMark) {
+    static void setUsageMark(long recordAddress, int usageMark) {
+        long headerBits = header(recordAddress);
+        if ((int) (headerBits >>> USAGE_MARK_SHIFT) != usageMark) {
             Memory.putLong(
-                    record,
-                    (header & ~((long) USAGE_MARK_MASK << USAGE_MARK_SHIFT)) | ((long) usageMark << USAGE_MARK_SHIFT));
+                    recordAddress,
+                    (headerBits & ~((long) USAGE_MARK_MASK << USAGE_MARK_SHIFT))
+                            | ((long) usageMark << USAGE_MARK_SHIFT));
         }
     }
 
@@ -230,21 +233,21 @@ final class KeyRecord {
     }
 
     /// Whole seconds from the last use to `usageMark`; correct up to 193 days.
-    static int idleSeconds(long record, int usageMark) {
-        return secondsBetween(usageMark(record), usageMark);
+    static int idleSeconds(long recordAddress, int usageMark) {
+        return secondsBetween(usageMark(recordAddress), usageMark);
     }
 
     /// Whole seconds from one time to another, both modulo 2²⁴; 0 if the clock was set back by up to a day meanwhile.
-    static int secondsBetween(int from, int to) {
-        int seconds = (to - from) & USAGE_MARK_MASK;
+    static int secondsBetween(int earlierMark, int laterMark) {
+        int seconds = (laterMark - earlierMark) & USAGE_MARK_MASK;
         return seconds > USAGE_MARK_MASK - SECONDS_PER_DAY ? 0 : seconds;
     }
 
-    private static int keyOffset(long header) {
-        return HEADER_BYTES + (Long.bitCount(header & LAYOUT_FLAGS_MASK) << 3);
+    private static int keyOffset(long headerBits) {
+        return HEADER_BYTES + (Long.bitCount(headerBits & LAYOUT_FLAGS_MASK) << 3);
     }
 
-    private static long lengthsAddress(long record, long header) {
-        return record + HEADER_BYTES + ((header & HAS_EXPIRY) != 0 ? 8 : 0);
+    private static long lengthsAddress(long recordAddress, long headerBits) {
+        return recordAddress + HEADER_BYTES + ((headerBits & HAS_EXPIRY) != 0 ? 8 : 0);
     }
 }

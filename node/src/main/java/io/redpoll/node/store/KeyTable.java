@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
 final class KeyTable {
     /// The record of a longer key shrinks only when half of it is free. Otherwise one command could copy the key for
     /// each of its elements.
-    private static final int EAGER_SHRINK_KEY_BYTES_MAX = 4 << 10;
+    private static final int EXACT_FIT_KEY_BYTES_MAX = 4 << 10;
 
     private final RecordAccess access;
     private final Databases databases;
     private final Reclaimer reclaimer;
     private final SlabCache cache;
-    private final SegmentedHashTable segments;
-    private final Slice hashedKey = new Slice();
+    private final SegmentedHashTable segmentedTable;
+    private final Slice keyViewForHashing = new Slice();
 
-    private Database database;
+    private Database selectedDatabase;
 
     // The result of the last search.
     private int foundSlot;
@@ -40,60 +40,60 @@ final class KeyTable {
         this.access = access;
         this.databases = databases;
         this.cache = cache;
-        this.segments = new SegmentedHashTable(
-                cache, record -> KeyRecord.key(record, hashedKey).hash());
+        this.segmentedTable = new SegmentedHashTable(
+                cache, record -> KeyRecord.key(record, keyViewForHashing).hash());
         this.reclaimer = reclaimer;
-        this.database = databases.getOrCreate(0);
+        this.selectedDatabase = databases.getOrCreate(0);
     }
 
     /// Sets the initial capacity of new slot tables, in keys.
-    void setInitialCapacity(int keys) {
-        segments.setInitialCapacity(keys);
+    void setInitialCapacity(int keyCount) {
+        segmentedTable.setInitialCapacity(keyCount);
     }
 
     Database database() {
-        return database;
+        return selectedDatabase;
     }
 
     void selectDatabase(Database database) {
-        this.database = database;
+        this.selectedDatabase = database;
     }
 
     /// The key's record, or 0.
     long find(Slice key) {
         foundSlot = key.slot();
         long hash = key.hash();
-        long word = segmentAt(foundSlot, hash);
-        foundSegment = word;
+        long segmentWord = segmentAt(foundSlot, hash);
+        foundSegment = segmentWord;
         foundRecord = 0;
-        if (word == 0) {
+        if (segmentWord == 0) {
             return 0;
         }
-        int buckets = Segment.bucketCount(word);
-        long tag = Segment.tagOfHash(word, hash);
-        long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.totalBucketBytes(buckets);
-        long bucket = first + (long) Segment.homeBucket(tag, buckets) * Segment.BUCKET_BYTES;
+        int bucketCount = Segment.bucketCount(segmentWord);
+        long tag = Segment.tagOfHash(segmentWord, hash);
+        long firstBucketAddress = Segment.bucketAddress(segmentWord, 0);
+        long bucketsEndAddress = firstBucketAddress + Segment.totalBucketBytes(bucketCount);
+        long bucketAddress = firstBucketAddress + (long) Segment.homeBucket(tag, bucketCount) * Segment.BUCKET_BYTES;
         long keyAddress = key.address();
         int keyLength = key.length();
-        for (int left = buckets; left > 0; left--) {
+        for (int left = bucketCount; left > 0; left--) {
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
-                long entry = Memory.getLong(bucket + i);
+                long entry = Memory.getLong(bucketAddress + i);
                 if (Segment.tagOfEntry(entry) == tag) {
-                    long record = Segment.record(entry);
-                    if (record != 0 && KeyRecord.keyEquals(record, keyAddress, keyLength)) {
-                        foundCellAddress = bucket + i;
-                        foundRecord = record;
-                        return record;
+                    long recordAddress = Segment.record(entry);
+                    if (recordAddress != 0 && KeyRecord.keyEquals(recordAddress, keyAddress, keyLength)) {
+                        foundCellAddress = bucketAddress + i;
+                        foundRecord = recordAddress;
+                        return recordAddress;
                     }
                 }
             }
-            if (!Segment.isOverflowed(bucket)) {
+            if (!Segment.isOverflowed(bucketAddress)) {
                 return 0;
             }
-            bucket += Segment.BUCKET_BYTES;
-            if (bucket == end) {
-                bucket = first;
+            bucketAddress += Segment.BUCKET_BYTES;
+            if (bucketAddress == bucketsEndAddress) {
+                bucketAddress = firstBucketAddress;
             }
         }
         return 0;
@@ -103,30 +103,30 @@ final class KeyTable {
     void locateEntry(int slot, long segmentWord, long wantedEntry) {
         this.foundSlot = slot;
         this.foundSegment = segmentWord;
-        int buckets = Segment.bucketCount(segmentWord);
-        int bucket = Segment.homeBucket(Segment.tagOfEntry(wantedEntry), buckets);
-        long record = Segment.record(wantedEntry);
-        foundRecord = record;
-        for (int left = buckets; left > 0; left--) {
-            long address = Segment.bucketAddress(segmentWord, bucket);
+        int bucketCount = Segment.bucketCount(segmentWord);
+        int bucketIndex = Segment.homeBucket(Segment.tagOfEntry(wantedEntry), bucketCount);
+        long recordAddress = Segment.record(wantedEntry);
+        foundRecord = recordAddress;
+        for (int left = bucketCount; left > 0; left--) {
+            long bucketAddress = Segment.bucketAddress(segmentWord, bucketIndex);
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
-                if (Segment.record(Memory.getLong(address + i)) == record) {
-                    foundCellAddress = address + i;
+                if (Segment.record(Memory.getLong(bucketAddress + i)) == recordAddress) {
+                    foundCellAddress = bucketAddress + i;
                     return;
                 }
             }
-            bucket = bucket + 1 == buckets ? 0 : bucket + 1;
+            bucketIndex = bucketIndex + 1 == bucketCount ? 0 : bucketIndex + 1;
         }
         throw new AssertionError("an entry of slot " + slot + " is gone");
     }
 
     /// The segment that contains a hash position; 0 if the slot is empty.
     long segmentAt(int slot, long position) {
-        return SegmentedHashTable.segmentAt(database.tableRoots.get(slot), position);
+        return SegmentedHashTable.segmentAt(selectedDatabase.tableRootsBySlot.get(slot), position);
     }
 
     boolean isSnapshotRunning() {
-        return databases.snapshot() != null;
+        return databases.runningSnapshot() != null;
     }
 
     /// An estimate of the work of [#copyToSnapshotBeforeChange()]; 0 if no snapshot needs the found record.
@@ -135,30 +135,32 @@ final class KeyTable {
     }
 
     /// Like [#estimateSnapshotWork()], for any record of a segment.
-    long estimateSnapshotWork(long segmentWord, long record) {
-        var snapshot = databases.snapshot();
-        return snapshot == null || snapshot.isRecordSaved(segmentWord, record) ? 0 : ValueWork.stepsToCopy(record);
+    long estimateSnapshotWork(long segmentWord, long recordAddress) {
+        var snapshot = databases.runningSnapshot();
+        return snapshot == null || snapshot.isRecordSaved(segmentWord, recordAddress)
+                ? 0
+                : ValueWork.stepsToCopy(recordAddress);
     }
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything
     /// in the record changes.
     void copyToSnapshotBeforeChange() {
-        var snapshot = databases.snapshot();
+        var snapshot = databases.runningSnapshot();
         if (snapshot != null && foundRecord != 0) {
             if (exporter == null) {
                 exporter = new RecordExporter();
             }
-            snapshot.saveRecord(database.number, foundSegment, foundRecord, exporter);
+            snapshot.saveRecord(selectedDatabase.number, foundSegment, foundRecord, exporter);
         }
     }
 
     /// Marks a record in the found segment so that it is not part of a snapshot: it is new, or its old state was
     /// already saved.
-    private void excludeFromSnapshot(long record) {
-        foundRecord = record;
-        var snapshot = databases.snapshot();
+    private void excludeFromSnapshot(long recordAddress) {
+        foundRecord = recordAddress;
+        var snapshot = databases.runningSnapshot();
         if (snapshot != null) {
-            snapshot.skipRecord(foundSegment, record);
+            snapshot.skipRecord(foundSegment, recordAddress);
         }
     }
 
@@ -170,158 +172,166 @@ final class KeyTable {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
-        long record = cache.allocate(KeyRecord.neededBytes(options, keyLength, valueLength));
-        KeyRecord.writeMetadata(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.usageMark());
-        Memory.copy(key.address(), KeyRecord.keyAddress(record), keyLength);
+        long layoutFlags = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
+        long recordAddress = cache.allocate(KeyRecord.neededBytes(layoutFlags, keyLength, valueLength));
+        KeyRecord.writeMetadata(
+                recordAddress, kind, layoutFlags, keyLength, valueLength, expiresAtMs, 0, access.usageMark());
+        Memory.copy(key.address(), KeyRecord.keyAddress(recordAddress), keyLength);
 
-        foundSegment =
-                segments.segmentWithRoom(database.tableRoots.get(foundSlot), key.hash(), databases.snapshotVersion());
-        database.tableRoots.set(foundSlot, segments.root());
-        Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, key.hash()), record);
+        foundSegment = segmentedTable.segmentWithRoom(
+                selectedDatabase.tableRootsBySlot.get(foundSlot), key.hash(), databases.snapshotVersion());
+        selectedDatabase.tableRootsBySlot.set(foundSlot, segmentedTable.updatedRoot());
+        Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, key.hash()), recordAddress);
         Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
-        excludeFromSnapshot(record);
-        database.keyCounts.add(foundSlot, 1);
+        excludeFromSnapshot(recordAddress);
+        selectedDatabase.keyCountsBySlot.add(foundSlot, 1);
         updateHashesWithExpiringFields(0, Encoding.encodingOfKind(kind));
         if (expires) {
-            database.volatileKeyCounts.add(foundSlot, 1);
+            selectedDatabase.volatileKeyCountsBySlot.add(foundSlot, 1);
             noteKeyExpiry(expiresAtMs);
         }
         access.reportNewKey(key);
-        return record;
+        return recordAddress;
     }
 
     /// Changes the type, length and expiry time of the found record. The caller must write the value's bytes.
-    long replaceRecord(long record, Slice key, int kind, long newLength, long expiresAtMs) {
+    long replaceRecord(long recordAddress, Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
         copyToSnapshotBeforeChange();
-        reclaimer.freeValue(cache, record);
-        int usageMark = KeyRecord.usageMark(record);
+        reclaimer.freeValue(cache, recordAddress);
+        int usageMark = KeyRecord.usageMark(recordAddress);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        updateVolatileKeyCount(KeyRecord.expires(record), expires);
-        updateHashesWithExpiringFields(KeyRecord.encoding(record), Encoding.encodingOfKind(kind));
-        long before = KeyRecord.layoutFlags(record);
-        long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
-        long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
-        long written = record;
-        if ((before & KeyRecord.HAS_SPARE_CAPACITY) != 0
-                || SizeClass.forBytes(bytes) != SizeClass.forBytes(KeyRecord.allocatedBytes(record))) {
-            written = cache.allocate(bytes);
-            replaceBlock(record, written);
+        updateVolatileKeyCount(KeyRecord.expires(recordAddress), expires);
+        updateHashesWithExpiringFields(KeyRecord.encoding(recordAddress), Encoding.encodingOfKind(kind));
+        long oldLayoutFlags = KeyRecord.layoutFlags(recordAddress);
+        long layoutFlags = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
+        long recordBytes = KeyRecord.neededBytes(layoutFlags, keyLength, valueLength);
+        long newRecordAddress = recordAddress;
+        if ((oldLayoutFlags & KeyRecord.HAS_SPARE_CAPACITY) != 0
+                || SizeClass.forBytes(recordBytes) != SizeClass.forBytes(KeyRecord.allocatedBytes(recordAddress))) {
+            newRecordAddress = cache.allocate(recordBytes);
+            replaceBlock(recordAddress, newRecordAddress);
         }
-        KeyRecord.writeMetadata(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
-        excludeFromSnapshot(written);
-        if (written != record || options != before) {
-            Memory.copy(key.address(), KeyRecord.keyAddress(written), keyLength);
+        KeyRecord.writeMetadata(newRecordAddress, kind, layoutFlags, keyLength, valueLength, expiresAtMs, 0, usageMark);
+        excludeFromSnapshot(newRecordAddress);
+        if (newRecordAddress != recordAddress || layoutFlags != oldLayoutFlags) {
+            Memory.copy(key.address(), KeyRecord.keyAddress(newRecordAddress), keyLength);
         }
         if (expires) {
             noteKeyExpiry(expiresAtMs);
         }
-        return written;
+        return newRecordAddress;
     }
 
     /// Changes the length of the found record's value. The existing bytes are kept as far as they fit; the caller must
     /// write the rest.
     ///
-    /// @param growing whether the value will probably keep growing, in which case a long value gets up to 50 %
-    ///     spare capacity
-    long resizeValue(long record, long newLength, boolean growing) {
+    /// @param expectsFurtherGrowth whether the value will probably keep growing, in which case a long value gets
+    ///     up to 50 % spare capacity
+    long resizeValue(long recordAddress, long newLength, boolean expectsFurtherGrowth) {
         int valueLength = KeyRecord.checkedLength(newLength);
-        int keyLength = KeyRecord.keyLength(record);
-        long before = KeyRecord.layoutFlags(record);
-        boolean hasSpare = (before & KeyRecord.HAS_SPARE_CAPACITY) != 0;
-        boolean expires = KeyRecord.expires(record);
-        long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, hasSpare);
-        long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
-        boolean fits = hasSpare
-                ? bytes <= KeyRecord.allocatedBytes(record) && bytes > KeyRecord.allocatedBytes(record) / 2
-                : options == before
-                        && SizeClass.forBytes(bytes) == SizeClass.forBytes(KeyRecord.allocatedBytes(record));
-        if (!fits || (hasSpare && needsCopyWithoutSpareCapacity(record, valueLength))) {
-            access.beforeStringCopy(record);
+        int keyLength = KeyRecord.keyLength(recordAddress);
+        long oldLayoutFlags = KeyRecord.layoutFlags(recordAddress);
+        boolean hasSpareCapacity = (oldLayoutFlags & KeyRecord.HAS_SPARE_CAPACITY) != 0;
+        boolean expires = KeyRecord.expires(recordAddress);
+        long layoutFlags = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, hasSpareCapacity);
+        long recordBytes = KeyRecord.neededBytes(layoutFlags, keyLength, valueLength);
+        boolean fitsInPlace = hasSpareCapacity
+                ? recordBytes <= KeyRecord.allocatedBytes(recordAddress)
+                        && recordBytes > KeyRecord.allocatedBytes(recordAddress) / 2
+                : layoutFlags == oldLayoutFlags
+                        && SizeClass.forBytes(recordBytes)
+                                == SizeClass.forBytes(KeyRecord.allocatedBytes(recordAddress));
+        if (!fitsInPlace || (hasSpareCapacity && needsCopyWithoutSpareCapacity(recordAddress, valueLength))) {
+            access.beforeStringCopy(recordAddress);
         }
         copyToSnapshotBeforeChange();
-        if (fits) {
-            KeyRecord.setValueLength(record, valueLength);
-            return record;
+        if (fitsInPlace) {
+            KeyRecord.setValueLength(recordAddress, valueLength);
+            return recordAddress;
         }
-        boolean grows = growing && valueLength > KeyRecord.SHORT_VALUE_LENGTH_MAX;
-        boolean spare = grows || keyLength > EAGER_SHRINK_KEY_BYTES_MAX;
-        options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, spare);
-        bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
-        if (grows) {
+        boolean reservesRoomToGrow = expectsFurtherGrowth && valueLength > KeyRecord.SHORT_VALUE_LENGTH_MAX;
+        boolean needsSpareCapacity = reservesRoomToGrow || keyLength > EXACT_FIT_KEY_BYTES_MAX;
+        layoutFlags = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, needsSpareCapacity);
+        recordBytes = KeyRecord.neededBytes(layoutFlags, keyLength, valueLength);
+        if (reservesRoomToGrow) {
             // The capacity depends only on the length, so that a replay never gets more than its master had.
-            long step = Long.highestOneBit(bytes) >>> 1;
-            bytes = Math.ceilDiv(bytes, step) * step;
-        } else if (spare) {
-            bytes = SizeClass.roundUpToBlockBytes(bytes);
+            long growthStepBytes = Long.highestOneBit(recordBytes) >>> 1;
+            recordBytes = Math.ceilDiv(recordBytes, growthStepBytes) * growthStepBytes;
+        } else if (needsSpareCapacity) {
+            recordBytes = SizeClass.roundUpToBlockBytes(recordBytes);
         }
-        long written = cache.allocate(bytes);
+        long newRecordAddress = cache.allocate(recordBytes);
         KeyRecord.writeMetadata(
-                written,
-                KeyRecord.kind(record),
-                options,
+                newRecordAddress,
+                KeyRecord.kind(recordAddress),
+                layoutFlags,
                 keyLength,
                 valueLength,
-                KeyRecord.expiresAt(record),
-                bytes,
-                KeyRecord.usageMark(record));
+                KeyRecord.expiresAt(recordAddress),
+                recordBytes,
+                KeyRecord.usageMark(recordAddress));
         Memory.copy(
-                KeyRecord.keyAddress(record),
-                KeyRecord.keyAddress(written),
-                keyLength + (long) Math.min(valueLength, KeyRecord.valueLength(record)));
-        excludeFromSnapshot(written);
-        replaceBlock(record, written);
-        return written;
+                KeyRecord.keyAddress(recordAddress),
+                KeyRecord.keyAddress(newRecordAddress),
+                keyLength + (long) Math.min(valueLength, KeyRecord.valueLength(recordAddress)));
+        excludeFromSnapshot(newRecordAddress);
+        replaceBlock(recordAddress, newRecordAddress);
+        return newRecordAddress;
     }
 
     /// A snapshot does not keep the spare capacity. So a replica or a restart may need room for a copy where this node
     /// does not, and this node must not accept more than they can repeat.
-    private static boolean needsCopyWithoutSpareCapacity(long record, int newLength) {
-        int keyLength = KeyRecord.keyLength(record);
-        long options = KeyRecord.layoutFlags(record) & ~KeyRecord.HAS_SPARE_CAPACITY;
-        return SizeClass.forBytes(KeyRecord.neededBytes(options, keyLength, newLength))
-                != SizeClass.forBytes(KeyRecord.neededBytes(options, keyLength, KeyRecord.valueLength(record)));
+    private static boolean needsCopyWithoutSpareCapacity(long recordAddress, int newLength) {
+        int keyLength = KeyRecord.keyLength(recordAddress);
+        long layoutFlags = KeyRecord.layoutFlags(recordAddress) & ~KeyRecord.HAS_SPARE_CAPACITY;
+        return SizeClass.forBytes(KeyRecord.neededBytes(layoutFlags, keyLength, newLength))
+                != SizeClass.forBytes(
+                        KeyRecord.neededBytes(layoutFlags, keyLength, KeyRecord.valueLength(recordAddress)));
     }
 
     /// Changes the encoding and the length of the found record's value. The existing bytes are kept as far as they fit;
     /// the caller must write the rest.
-    long convertEncoding(long record, int kind, int valueLength) {
-        long written = resizeValue(record, valueLength, false);
-        updateHashesWithExpiringFields(KeyRecord.encoding(written), Encoding.encodingOfKind(kind));
-        KeyRecord.setKind(written, kind);
-        return written;
+    long convertEncoding(long recordAddress, int kind, int valueLength) {
+        long newRecordAddress = resizeValue(recordAddress, valueLength, false);
+        updateHashesWithExpiringFields(KeyRecord.encoding(newRecordAddress), Encoding.encodingOfKind(kind));
+        KeyRecord.setKind(newRecordAddress, kind);
+        return newRecordAddress;
     }
 
     /// If the found record is a hash with expiring fields, updates the lower bounds for their expiry times.
-    void noteFieldExpiry(long record) {
-        if (KeyRecord.encoding(record) == Encoding.TABLE_WITH_EXPIRY) {
-            lowerEarliestExpiry(FieldTimes.earliest(KeyRecord.valueAddress(record)));
+    void noteFieldExpiry(long recordAddress) {
+        if (KeyRecord.encoding(recordAddress) == Encoding.TABLE_WITH_EXPIRY) {
+            lowerEarliestExpiry(FieldTimes.earliest(KeyRecord.valueAddress(recordAddress)));
         }
     }
 
     /// Changes or removes the expiry time of the found record.
-    void setExpiry(long record, long expiresAtMs) {
+    void setExpiry(long recordAddress, long expiresAtMs) {
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        if (KeyRecord.expires(record) != expires) {
-            access.beforeStringCopy(record);
+        if (KeyRecord.expires(recordAddress) != expires) {
+            access.beforeStringCopy(recordAddress);
         }
         copyToSnapshotBeforeChange();
-        updateVolatileKeyCount(KeyRecord.expires(record), expires);
-        if (KeyRecord.expires(record) && expires) {
-            KeyRecord.setExpiresAt(record, expiresAtMs);
-        } else if (KeyRecord.expires(record) || expires) {
-            int keyLength = KeyRecord.keyLength(record);
-            int valueLength = KeyRecord.valueLength(record);
-            long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
-            long written = cache.allocate(KeyRecord.neededBytes(options, keyLength, valueLength));
-            int kind = KeyRecord.kind(record);
-            int usageMark = KeyRecord.usageMark(record);
-            KeyRecord.writeMetadata(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
-            Memory.copy(KeyRecord.keyAddress(record), KeyRecord.keyAddress(written), keyLength + (long) valueLength);
-            excludeFromSnapshot(written);
-            replaceBlock(record, written);
+        updateVolatileKeyCount(KeyRecord.expires(recordAddress), expires);
+        if (KeyRecord.expires(recordAddress) && expires) {
+            KeyRecord.setExpiresAt(recordAddress, expiresAtMs);
+        } else if (KeyRecord.expires(recordAddress) || expires) {
+            int keyLength = KeyRecord.keyLength(recordAddress);
+            int valueLength = KeyRecord.valueLength(recordAddress);
+            long layoutFlags = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
+            long newRecordAddress = cache.allocate(KeyRecord.neededBytes(layoutFlags, keyLength, valueLength));
+            int kind = KeyRecord.kind(recordAddress);
+            int usageMark = KeyRecord.usageMark(recordAddress);
+            KeyRecord.writeMetadata(
+                    newRecordAddress, kind, layoutFlags, keyLength, valueLength, expiresAtMs, 0, usageMark);
+            Memory.copy(
+                    KeyRecord.keyAddress(recordAddress),
+                    KeyRecord.keyAddress(newRecordAddress),
+                    keyLength + (long) valueLength);
+            excludeFromSnapshot(newRecordAddress);
+            replaceBlock(recordAddress, newRecordAddress);
         }
         if (expires) {
             noteKeyExpiry(expiresAtMs);
@@ -338,43 +348,45 @@ final class KeyTable {
     /// Removes the found record, but not the data that its value refers to, because that belongs to another record now.
     /// [#copyToSnapshotBeforeChange()] must have been called.
     void removeKeepingValue() {
-        long record = Segment.record(Memory.getLong(foundCellAddress));
+        long recordAddress = Segment.record(Memory.getLong(foundCellAddress));
         Segment.remove(foundSegment, foundCellAddress);
         int count = Segment.count(foundSegment) - 1;
         Segment.setCount(foundSegment, count);
-        database.keyCounts.add(foundSlot, -1);
-        updateVolatileKeyCount(KeyRecord.expires(record), false);
-        updateHashesWithExpiringFields(KeyRecord.encoding(record), 0);
-        cache.free(record, KeyRecord.allocatedBytes(record));
-        if (database.keyCounts.get(foundSlot) == 0) {
-            SegmentedHashTable.free(cache, database.tableRoots.get(foundSlot));
-            database.tableRoots.set(foundSlot, 0);
-            database.earliest.set(foundSlot, ExpiryTime.NEVER);
+        selectedDatabase.keyCountsBySlot.add(foundSlot, -1);
+        updateVolatileKeyCount(KeyRecord.expires(recordAddress), false);
+        updateHashesWithExpiringFields(KeyRecord.encoding(recordAddress), 0);
+        cache.free(recordAddress, KeyRecord.allocatedBytes(recordAddress));
+        if (selectedDatabase.keyCountsBySlot.get(foundSlot) == 0) {
+            SegmentedHashTable.free(cache, selectedDatabase.tableRootsBySlot.get(foundSlot));
+            selectedDatabase.tableRootsBySlot.set(foundSlot, 0);
+            selectedDatabase.earliest.set(foundSlot, ExpiryTime.NEVER);
         } else {
-            foundSegment = segments.shrinkIfSparse(database.tableRoots.get(foundSlot), foundSegment);
-            database.tableRoots.set(foundSlot, segments.root());
+            foundSegment =
+                    segmentedTable.shrinkIfSparse(selectedDatabase.tableRootsBySlot.get(foundSlot), foundSegment);
+            selectedDatabase.tableRootsBySlot.set(foundSlot, segmentedTable.updatedRoot());
         }
     }
 
     /// Replaces the block of the found entry by another one, and frees the old block.
-    private void replaceBlock(long record, long written) {
-        Segment.setEntryRecord(foundCellAddress, written);
-        cache.free(record, KeyRecord.allocatedBytes(record));
+    private void replaceBlock(long recordAddress, long newRecordAddress) {
+        Segment.setEntryRecord(foundCellAddress, newRecordAddress);
+        cache.free(recordAddress, KeyRecord.allocatedBytes(recordAddress));
     }
 
     private void updateVolatileKeyCount(boolean hadExpiry, boolean hasExpiry) {
         if (hadExpiry != hasExpiry) {
-            database.volatileKeyCounts.add(foundSlot, hasExpiry ? 1 : -1);
+            selectedDatabase.volatileKeyCountsBySlot.add(foundSlot, hasExpiry ? 1 : -1);
         }
     }
 
-    /// Updates the slot's count of hashes with expiring fields when a record's [Encoding] changes from `before` to
-    /// `after`.
-    private void updateHashesWithExpiringFields(int before, int after) {
-        if (before == Encoding.TABLE_WITH_EXPIRY || after == Encoding.TABLE_WITH_EXPIRY) {
-            database.hashesWithExpiringFieldsBySlot.add(
+    /// Updates the slot's count of hashes with expiring fields when a record's [Encoding] changes from
+    /// `oldEncoding` to `newEncoding`.
+    private void updateHashesWithExpiringFields(int oldEncoding, int newEncoding) {
+        if (oldEncoding == Encoding.TABLE_WITH_EXPIRY || newEncoding == Encoding.TABLE_WITH_EXPIRY) {
+            selectedDatabase.hashesWithExpiringFieldsBySlot.add(
                     foundSlot,
-                    (after == Encoding.TABLE_WITH_EXPIRY ? 1 : 0) - (before == Encoding.TABLE_WITH_EXPIRY ? 1 : 0));
+                    (newEncoding == Encoding.TABLE_WITH_EXPIRY ? 1 : 0)
+                            - (oldEncoding == Encoding.TABLE_WITH_EXPIRY ? 1 : 0));
         }
     }
 
@@ -386,9 +398,9 @@ final class KeyTable {
     private void lowerEarliestExpiry(long atMs) {
         if (atMs < Segment.earliest(foundSegment)) {
             Segment.setEarliestExpiryMs(foundSegment, atMs);
-            if (atMs < database.earliest.get(foundSlot)) {
-                database.earliest.set(foundSlot, atMs);
-                database.expiryAlarm.onEarliestExpiryLowered(atMs);
+            if (atMs < selectedDatabase.earliest.get(foundSlot)) {
+                selectedDatabase.earliest.set(foundSlot, atMs);
+                selectedDatabase.expiryAlarm.onEarliestExpiryLowered(atMs);
             }
         }
     }

@@ -16,7 +16,7 @@ public final class Keys {
     private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final Scan scan;
+    private final Scan keyScan;
     private final ElementIterator elements = new ElementIterator();
     private final RecordExporter exporter = new RecordExporter();
 
@@ -24,7 +24,7 @@ public final class Keys {
         this.access = access;
         this.table = access.table();
         this.cache = access.cache();
-        this.scan = new Scan(access, locks);
+        this.keyScan = new Scan(access, locks);
     }
 
     public boolean exists(Slice key) {
@@ -52,35 +52,37 @@ public final class Keys {
 
     /// The type of the key's value, one of the numbers in [Type]. Does not count as a use.
     public int type(Slice key) {
-        long record = access.readWithoutTouch(key);
-        return record == 0 ? Type.NONE : KeyRecord.type(record);
+        long recordAddress = access.readWithoutTouch(key);
+        return recordAddress == 0 ? Type.NONE : KeyRecord.type(recordAddress);
     }
 
     /// When the key expires, in milliseconds since 1970; -1 if it does not expire, -2 if there is no key. Does not
     /// count as a use.
     public long expiresAt(Slice key) {
-        long record = access.readWithoutTouch(key);
-        return record == 0 ? -2 : KeyRecord.expiresAt(record);
+        long recordAddress = access.readWithoutTouch(key);
+        return recordAddress == 0 ? -2 : KeyRecord.expiresAt(recordAddress);
     }
 
     /// Memory that the key uses, including its value and its entry in the table; -1 if there is no key. Does not count
     /// as a use.
     ///
-    /// @param samples how many elements of a large value to measure; the others are assumed to have the same size
-    public long memoryUsageBytes(Slice key, long samples) {
-        long record = peekRecord(key);
-        return record == 0
+    /// @param sampleCountMax how many elements of a large value to measure; the others are assumed to have the
+    ///     same size
+    public long memoryUsageBytes(Slice key, long sampleCountMax) {
+        long recordAddress = peekRecord(key);
+        return recordAddress == 0
                 ? -1
-                : SizeClass.roundUpToBlockBytes(KeyRecord.allocatedBytes(record))
+                : SizeClass.roundUpToBlockBytes(KeyRecord.allocatedBytes(recordAddress))
                         + Long.BYTES
-                        + ExternalValues.externalBytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
+                        + ExternalValues.externalBytes(
+                                KeyRecord.kind(recordAddress), KeyRecord.valueAddress(recordAddress), sampleCountMax);
     }
 
     /// An estimate of the work for a command that reads the whole value: the number of elements of a large collection,
     /// or bytes / 128 of any other value; 0 if there is no key. Does not count as a use.
     public long estimateReadWork(Slice key) {
-        long record = peekRecord(key);
-        return record == 0 ? 0 : ValueWork.stepsToRead(record);
+        long recordAddress = peekRecord(key);
+        return recordAddress == 0 ? 0 : ValueWork.stepsToRead(recordAddress);
     }
 
     /// Whether a snapshot is in progress that may [need][#estimateSnapshotWork(Slice)] values before they change.
@@ -96,9 +98,9 @@ public final class Keys {
 
     /// Passes a key with its value to a sink; does nothing if there is no key. Does not count as a use.
     public void exportKey(Slice key, SnapshotSink sink) {
-        long record = peekRecord(key);
-        if (record != 0) {
-            exporter.export(access.database(), record, sink);
+        long recordAddress = peekRecord(key);
+        if (recordAddress != 0) {
+            exporter.export(access.database(), recordAddress, sink);
         }
     }
 
@@ -106,15 +108,15 @@ public final class Keys {
     ///
     /// @return whether the key existed
     public boolean expireAt(Slice key, long atMs) {
-        long record = access.findForWrite(key);
-        if (record == 0) {
+        long recordAddress = access.findForWrite(key);
+        if (recordAddress == 0) {
             return false;
         }
         if (atMs <= access.nowMs()) {
             table.removeFoundRecord();
             access.reportChange(key, Event.DEL);
         } else {
-            table.setExpiry(record, atMs);
+            table.setExpiry(recordAddress, atMs);
             access.reportChange(key, Event.EXPIRE);
         }
         return true;
@@ -123,9 +125,9 @@ public final class Keys {
     /// Like [#expireAt(Slice, long)] for a time in the future, but without an event, because the command already
     /// reports one for the value.
     public void expireSilently(Slice key, long atMs) {
-        long record = access.findForWrite(key);
-        if (record != 0) {
-            table.setExpiry(record, atMs);
+        long recordAddress = access.findForWrite(key);
+        if (recordAddress != 0) {
+            table.setExpiry(recordAddress, atMs);
         }
     }
 
@@ -140,9 +142,9 @@ public final class Keys {
     ///
     /// @param type the type of the value that follows
     public void deleteForOverwrite(Slice key, int type) {
-        long record = access.findForWrite(key);
-        if (record != 0) {
-            access.reportOverwrite(key, record, type);
+        long recordAddress = access.findForWrite(key);
+        if (recordAddress != 0) {
+            access.reportOverwrite(key, recordAddress, type);
             access.markNextKeyAsReplacement();
             table.removeFoundRecord();
         }
@@ -150,11 +152,11 @@ public final class Keys {
 
     /// Removes the expiry time of a key; returns whether it had one.
     public boolean persist(Slice key) {
-        long record = access.findForWrite(key);
-        if (record == 0 || !KeyRecord.expires(record)) {
+        long recordAddress = access.findForWrite(key);
+        if (recordAddress == 0 || !KeyRecord.expires(recordAddress)) {
             return false;
         }
-        table.setExpiry(record, Strings.NO_EXPIRY);
+        table.setExpiry(recordAddress, Strings.NO_EXPIRY);
         access.reportChange(key, Event.PERSIST);
         return true;
     }
@@ -163,32 +165,38 @@ public final class Keys {
     /// Renaming a key to itself changes nothing.
     ///
     /// @return whether the key existed
-    public boolean rename(Slice from, Slice to) {
-        long renamed = access.findForWrite(from);
-        if (renamed == 0) {
+    public boolean rename(Slice sourceKey, Slice targetKey) {
+        long renamedRecord = access.findForWrite(sourceKey);
+        if (renamedRecord == 0) {
             return false;
         }
-        if (from.sameAs(to)) {
+        if (sourceKey.sameAs(targetKey)) {
             return true;
         }
-        access.beforeStringCopy(renamed);
-        int type = KeyRecord.type(renamed);
-        long replaced = access.findForWrite(to);
-        if (replaced != 0) {
-            access.reportOverwrite(to, replaced, type);
+        access.beforeStringCopy(renamedRecord);
+        int type = KeyRecord.type(renamedRecord);
+        long replacedRecord = access.findForWrite(targetKey);
+        if (replacedRecord != 0) {
+            access.reportOverwrite(targetKey, replacedRecord, type);
             table.removeFoundRecord();
         }
-        long source = table.find(from);
-        table.find(to);
-        long target = table.createRecord(
-                to, KeyRecord.kind(source), KeyRecord.valueLength(source), KeyRecord.expiresAt(source));
-        Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), KeyRecord.valueLength(source));
-        table.noteFieldExpiry(target);
-        table.find(from);
+        long sourceRecord = table.find(sourceKey);
+        table.find(targetKey);
+        long targetRecord = table.createRecord(
+                targetKey,
+                KeyRecord.kind(sourceRecord),
+                KeyRecord.valueLength(sourceRecord),
+                KeyRecord.expiresAt(sourceRecord));
+        Memory.copy(
+                KeyRecord.valueAddress(sourceRecord),
+                KeyRecord.valueAddress(targetRecord),
+                KeyRecord.valueLength(sourceRecord));
+        table.noteFieldExpiry(targetRecord);
+        table.find(sourceKey);
         table.copyToSnapshotBeforeChange();
         table.removeKeepingValue();
-        access.reportChange(from, Event.RENAME_FROM);
-        access.reportChange(to, Event.RENAME_TO);
+        access.reportChange(sourceKey, Event.RENAME_FROM);
+        access.reportChange(targetKey, Event.RENAME_TO);
         return true;
     }
 
@@ -196,19 +204,23 @@ public final class Keys {
     /// locked. The current database of the access does not change.
     ///
     /// @return whether the key existed
-    public boolean copy(Slice from, Slice to, int toDatabase) {
-        long source = access.findForWrite(from);
-        if (source == 0) {
+    public boolean copy(Slice sourceKey, Slice targetKey, int toDatabase) {
+        long sourceRecord = access.findForWrite(sourceKey);
+        if (sourceRecord == 0) {
             return false;
         }
-        assert toDatabase != access.database() || !from.sameAs(to) : "a key is copied to itself";
-        access.beforeStringCopy(source);
-        long expiresAt = KeyRecord.expiresAt(source);
+        assert toDatabase != access.database() || !sourceKey.sameAs(targetKey) : "a key is copied to itself";
+        access.beforeStringCopy(sourceRecord);
+        long expiresAt = KeyRecord.expiresAt(sourceRecord);
         int currentDatabase = access.database();
         access.selectDatabase(toDatabase);
         putDeepCopy(
-                to, KeyRecord.kind(source), KeyRecord.valueAddress(source), KeyRecord.valueLength(source), expiresAt);
-        access.reportChange(to, Event.COPY_TO);
+                targetKey,
+                KeyRecord.kind(sourceRecord),
+                KeyRecord.valueAddress(sourceRecord),
+                KeyRecord.valueLength(sourceRecord),
+                expiresAt);
+        access.reportChange(targetKey, Event.COPY_TO);
         access.selectDatabase(currentDatabase);
         return true;
     }
@@ -222,20 +234,21 @@ public final class Keys {
         }
         int currentDatabase = access.database();
         access.selectDatabase(toDatabase);
-        boolean isFree = access.findForWrite(key) == 0;
+        boolean isFreeInTarget = access.findForWrite(key) == 0;
         access.selectDatabase(currentDatabase);
-        if (!isFree) {
+        if (!isFreeInTarget) {
             return false;
         }
-        long source = table.find(key);
-        access.beforeStringCopy(source);
+        long sourceRecord = table.find(key);
+        access.beforeStringCopy(sourceRecord);
         table.copyToSnapshotBeforeChange();
         access.selectDatabase(toDatabase);
         table.find(key);
-        int length = KeyRecord.valueLength(source);
-        long target = table.createRecord(key, KeyRecord.kind(source), length, KeyRecord.expiresAt(source));
-        Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), length);
-        table.noteFieldExpiry(target);
+        int length = KeyRecord.valueLength(sourceRecord);
+        long targetRecord =
+                table.createRecord(key, KeyRecord.kind(sourceRecord), length, KeyRecord.expiresAt(sourceRecord));
+        Memory.copy(KeyRecord.valueAddress(sourceRecord), KeyRecord.valueAddress(targetRecord), length);
+        table.noteFieldExpiry(targetRecord);
         access.selectDatabase(currentDatabase);
         table.find(key);
         table.removeKeepingValue();
@@ -247,80 +260,83 @@ public final class Keys {
     }
 
     /// Copies a value's bytes, and all memory that they point to, to a key. Replaces any value there.
-    private void putDeepCopy(Slice key, int kind, long value, int length, long expiresAt) {
-        long replaced = access.findForWrite(key);
-        if (replaced != 0) {
-            access.reportOverwrite(key, replaced, Encoding.typeOfKind(kind));
+    private void putDeepCopy(Slice key, int kind, long valueAddress, int length, long expiresAt) {
+        long replacedRecord = access.findForWrite(key);
+        if (replacedRecord != 0) {
+            access.reportOverwrite(key, replacedRecord, Encoding.typeOfKind(kind));
             table.removeFoundRecord();
         }
         table.find(key);
-        long target = table.createRecord(key, kind, length, expiresAt);
-        Memory.copy(value, KeyRecord.valueAddress(target), length);
-        ExternalValues.copy(cache, kind, KeyRecord.valueAddress(target));
-        table.noteFieldExpiry(target);
+        long targetRecord = table.createRecord(key, kind, length, expiresAt);
+        Memory.copy(valueAddress, KeyRecord.valueAddress(targetRecord), length);
+        ExternalValues.copy(cache, kind, KeyRecord.valueAddress(targetRecord));
+        table.noteFieldExpiry(targetRecord);
     }
 
     /// Returns an iterator over the elements of a key's value. Null if the value is a string, if there is no key, or if
     /// all fields of a hash have expired. All calls return the same object.
     public @Nullable ElementIterator elements(Slice key) {
-        long record = access.read(key);
-        if (record == 0 || KeyRecord.isString(record)) {
+        long recordAddress = access.read(key);
+        if (recordAddress == 0 || KeyRecord.isString(recordAddress)) {
             return null;
         }
-        Hashes.offloadIfManyExpiredFields(access, record);
-        elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record), access.nowMs());
+        Hashes.offloadIfManyExpiredFields(access, recordAddress);
+        elements.open(KeyRecord.kind(recordAddress), KeyRecord.valueAddress(recordAddress), access.nowMs());
         return elements.hasFieldExpiry() && elements.count() == 0 ? null : elements;
     }
 
     /// How often the key is used, from 0 to 255 on a logarithmic scale; −1 if there is no key. Does not count as a use.
     public int lfuCounter(Slice key) {
-        long record = peekRecord(key);
-        return record == 0 ? -1 : access.lfuCounter(record);
+        long recordAddress = peekRecord(key);
+        return recordAddress == 0 ? -1 : access.lfuCounter(recordAddress);
     }
 
     /// The encoding of the value, with Redis's names for OBJECT ENCODING; null if there is no key. Does not count as a
     /// use.
     public @Nullable String encodingName(Slice key) {
-        long record = peekRecord(key);
-        if (record == 0) {
+        long recordAddress = peekRecord(key);
+        if (recordAddress == 0) {
             return null;
         }
-        var type = Type.ofCode(KeyRecord.type(record));
-        long value = KeyRecord.valueAddress(record);
+        var type = Type.ofCode(KeyRecord.type(recordAddress));
+        long valueAddress = KeyRecord.valueAddress(recordAddress);
         return type.encodingName(
-                KeyRecord.encoding(record), value, KeyRecord.valueLength(record), access.encodingLimits());
+                KeyRecord.encoding(recordAddress),
+                valueAddress,
+                KeyRecord.valueLength(recordAddress),
+                access.encodingLimits());
     }
 
     /// Sets the idle time of a key, in seconds. Does nothing if there is no key, or with an LFU policy.
     public void setIdleSeconds(Slice key, long seconds) {
-        long record = peekRecord(key);
-        if (record != 0 && !access.isLfuPolicy()) {
-            KeyRecord.setUsageMark(record, (int) (access.usageMark() - seconds) & KeyRecord.USAGE_MARK_MASK);
+        long recordAddress = peekRecord(key);
+        if (recordAddress != 0 && !access.isLfuPolicy()) {
+            KeyRecord.setUsageMark(recordAddress, (int) (access.usageMark() - seconds) & KeyRecord.USAGE_MARK_MASK);
         }
     }
 
     /// Sets the LFU counter of a key, from 0 to 255. Does nothing if there is no key, or without an LFU policy.
     public void setLfuCounter(Slice key, int count) {
-        long record = peekRecord(key);
-        if (record != 0 && access.isLfuPolicy()) {
-            KeyRecord.setUsageMark(record, Frequency.encodeLfuValue(access.usageMark(), count));
+        long recordAddress = peekRecord(key);
+        if (recordAddress != 0 && access.isLfuPolicy()) {
+            KeyRecord.setUsageMark(recordAddress, Frequency.encodeLfuValue(access.usageMark(), count));
         }
     }
 
     /// Marks the key as used now, even if reads currently do not mark keys; returns whether it exists.
     public boolean touch(Slice key) {
-        long record = access.readWithoutTouch(key);
-        if (record == 0) {
+        long recordAddress = access.readWithoutTouch(key);
+        if (recordAddress == 0) {
             return false;
         }
-        KeyRecord.setUsageMark(record, access.usageMarkAfterUse(record));
+        KeyRecord.setUsageMark(recordAddress, access.usageMarkAfterUse(recordAddress));
         return true;
     }
 
     /// Whole seconds since the key was read or written; -1 if there is no key.
     public long idleSeconds(Slice key) {
-        long record = peekRecord(key);
-        return record == 0 ? -1 : KeyRecord.idleSeconds(record, access.usageMark());
+        long recordAddress = peekRecord(key);
+        return recordAddress == 0 ? -1 : KeyRecord.idleSeconds(recordAddress, access.usageMark());
     }
 
     /// Passes a random key to the visitor; all are about equally likely. Takes the lock itself, so the caller must hold
@@ -328,7 +344,7 @@ public final class Keys {
     ///
     /// @return whether there was a key
     public boolean visitRandomKey(Visitor visitor) {
-        return scan.visitRandomKey(visitor);
+        return keyScan.visitRandomKey(visitor);
     }
 
     /// Passes about `count` keys to the visitor, possibly a few more, starting at `cursor`. Returns the next
@@ -336,7 +352,7 @@ public final class Keys {
     /// once. Takes the locks itself, one at a time, so the caller must hold no lock or
     /// [all][Access#setHoldsAllLocks(boolean)].
     public long scan(long cursor, int count, Visitor visitor) {
-        return scan.scanBatch(cursor, count, visitor);
+        return keyScan.scanBatch(cursor, count, visitor);
     }
 
     /// Like [#scan(long, int, Visitor)], from a position in a slot that the caller has locked. Ends before the first
@@ -344,7 +360,7 @@ public final class Keys {
     ///
     /// @return the cursor to continue with; −1 at the end
     public long scanFrom(int slot, long position, int count, IntPredicate mayContinue, Visitor visitor) {
-        return scan.scanFrom(slot, position, count, mayContinue, visitor);
+        return keyScan.scanFrom(slot, position, count, mayContinue, visitor);
     }
 
     /// Number of keys in the database: see [Keyspace#keyCount(int)].
@@ -364,17 +380,17 @@ public final class Keys {
 
     /// Number of keys in a slot, including expired ones that are not removed yet.
     public long countInSlot(int slot) {
-        return table.database().keyCounts.get(slot);
+        return table.database().keyCountsBySlot.get(slot);
     }
 
-    /// Passes at most `max` keys of a slot to the visitor; returns how many.
-    public int visitKeysInSlot(int slot, int max, Visitor visitor) {
-        return scan.visitKeysInSlot(slot, max, visitor);
+    /// Passes at most `keyCountMax` keys of a slot to the visitor; returns how many.
+    public int visitKeysInSlot(int slot, int keyCountMax, Visitor visitor) {
+        return keyScan.visitKeysInSlot(slot, keyCountMax, visitor);
     }
 
     /// Like [RecordAccess#readWithoutTouch(Slice)], but without statistics and events.
     private long peekRecord(Slice key) {
-        long record = table.find(key);
-        return record == 0 || KeyRecord.isExpired(record, access.nowMs()) ? 0 : record;
+        long recordAddress = table.find(key);
+        return recordAddress == 0 || KeyRecord.isExpired(recordAddress, access.nowMs()) ? 0 : recordAddress;
     }
 }

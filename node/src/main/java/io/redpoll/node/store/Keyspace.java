@@ -29,7 +29,7 @@ public final class Keyspace {
     private final Clock clock;
     private final Databases databases;
     private final SlotLocks locks;
-    private final MemoryUsage usage;
+    private final MemoryUsage memoryUsage;
     private final EvictionLimit evictionLimit;
     private final LoadLimit loadLimit;
 
@@ -49,9 +49,9 @@ public final class Keyspace {
         this.databases = new Databases(config.databaseCount());
         this.locks = databases.locks();
         this.reclaimer = new Reclaimer(slab);
-        this.usage = new MemoryUsage(slab, reclaimer);
-        this.evictionLimit = new EvictionLimit(config, slab, usage);
-        this.loadLimit = new LoadLimit(usage, slab);
+        this.memoryUsage = new MemoryUsage(slab, reclaimer);
+        this.evictionLimit = new EvictionLimit(config, slab, memoryUsage);
+        this.loadLimit = new LoadLimit(memoryUsage, slab);
     }
 
     public SlotLocks locks() {
@@ -72,38 +72,38 @@ public final class Keyspace {
     /// Number of keys in a database, including expired ones that are not removed yet. It is a sum over slots that other
     /// threads may be changing; needs no lock.
     public long keyCount(int database) {
-        var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.keyCount();
+        var existingDatabase = databases.getIfPresent(database);
+        return existingDatabase == null ? 0 : existingDatabase.keyCount();
     }
 
     public long keyCount(int database, int slot) {
-        var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.keyCounts.get(slot);
+        var existingDatabase = databases.getIfPresent(database);
+        return existingDatabase == null ? 0 : existingDatabase.keyCountsBySlot.get(slot);
     }
 
     /// Size of a database's tables in bytes, without the records of its keys. Approximate if other threads change them.
     /// Needs no lock.
     public long tableBytes(int database) {
-        var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.tableBytes();
+        var existingDatabase = databases.getIfPresent(database);
+        return existingDatabase == null ? 0 : existingDatabase.tableBytes();
     }
 
     /// Number of keys in a database that expire.
     public long volatileKeyCount(int database) {
-        var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.volatileKeyCount();
+        var existingDatabase = databases.getIfPresent(database);
+        return existingDatabase == null ? 0 : existingDatabase.volatileKeyCount();
     }
 
     /// Number of hashes in a database with fields that expire.
     public long hashesWithExpiringFields(int database) {
-        var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.hashesWithExpiringFields();
+        var existingDatabase = databases.getIfPresent(database);
+        return existingDatabase == null ? 0 : existingDatabase.hashesWithExpiringFields();
     }
 
     /// Memory that is used by keys and tables. Approximate, because threads report their changes only from time to
     /// time. Even an empty keyspace uses some memory, which counts towards `maxmemory`.
     public long usedMemory() {
-        return usage.usedBytes();
+        return memoryUsage.usedBytes();
     }
 
     /// Bytes that the allocator got from the system.
@@ -151,10 +151,10 @@ public final class Keyspace {
     /// not set, the memory that the process may use.
     public boolean hasRoomFor(long bytes) {
         long maxmemory = config.maxmemoryBytes();
-        long limit = maxmemory > 0
+        long limitBytes = maxmemory > 0
                 ? maxmemory
                 : ProcessMemoryLimit.ofProcessOrMachine().defaultMaxmemoryBytes();
-        return limit == 0 || usedMemory() + bytes <= limit;
+        return limitBytes == 0 || usedMemory() + bytes <= limitBytes;
     }
 
     /// Deletes everything, and returns when the memory is free. The caller holds no slot lock.
@@ -194,8 +194,8 @@ public final class Keyspace {
 
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
     public boolean isOverEvictionLimit() {
-        long limit = evictionLimit.limitBytes();
-        return limit != EvictionLimit.NO_LIMIT && usage.isAbove(limit, slab.usedBytes());
+        long limitBytes = evictionLimit.limitBytes();
+        return limitBytes != EvictionLimit.NO_LIMIT && memoryUsage.isAbove(limitBytes, slab.usedBytes());
     }
 
     public LoadLimit loadLimit() {
@@ -209,16 +209,16 @@ public final class Keyspace {
     /// The memory use that a command, transaction or script must not exceed if it begins now. Keys are evicted only
     /// between them, so each may add `maxmemory` once more, unless the process has no room for that.
     public long commandMemoryCeilingBytes() {
-        long limit = config.maxmemoryBytes();
-        long doubled = limit == 0 || limit > Long.MAX_VALUE / 2
+        long maxmemoryBytes = config.maxmemoryBytes();
+        long bytesWithHeadroom = maxmemoryBytes == 0 || maxmemoryBytes > Long.MAX_VALUE / 2
                 ? Long.MAX_VALUE
-                : Math.max(limit, slab.usedBytes()) + Math.max(limit, MAXMEMORY_HEADROOM_BYTES_MIN);
-        return Math.min(doubled, PROCESS_MEMORY_LIMIT.dataBytesMaxWithinCommand());
+                : Math.max(maxmemoryBytes, slab.usedBytes()) + Math.max(maxmemoryBytes, MAXMEMORY_HEADROOM_BYTES_MIN);
+        return Math.min(bytesWithHeadroom, PROCESS_MEMORY_LIMIT.dataBytesMaxWithinCommand());
     }
 
     /// Whether this many more bytes would exceed a [ceiling][#commandMemoryCeilingBytes()]. Needs no lock.
     public boolean wouldExceedCeiling(long ceilingBytes, long moreBytes) {
-        return ceilingBytes != Long.MAX_VALUE && usage.isAbove(ceilingBytes, slab.usedBytes() + moreBytes);
+        return ceilingBytes != Long.MAX_VALUE && memoryUsage.isAbove(ceilingBytes, slab.usedBytes() + moreBytes);
     }
 
     /// Removes keys by the configured policy until memory is below the limit, or until the time limit for one
@@ -261,21 +261,21 @@ public final class Keyspace {
     }
 
     /// The time until which the caller of [#runExpireCycle(Access, long)] may sleep: nothing expires before the
-    /// returned time. If a key gets an earlier expiry time meanwhile, `wake` is run.
+    /// returned time. If a key gets an earlier expiry time meanwhile, `wakeTask` is run.
     ///
     /// @return milliseconds since 1970; a time in the distant past if the next cycle is due as usual
-    public long nextExpiryMs(Runnable wake) {
+    public long armAlarmForNextExpiry(Runnable wakeTask) {
         var expiryAlarm = databases.expiryAlarm();
-        expiryAlarm.setWakeTask(wake);
-        expiryAlarm.arm();
-        long earliest = ExpiryTime.NEVER;
+        expiryAlarm.setWakeTask(wakeTask);
+        expiryAlarm.armForAnyExpiry();
+        long earliestExpiryMs = ExpiryTime.NEVER;
         for (int number = 0; number < databaseCount(); number++) {
-            var content = databases.getIfPresent(number);
-            if (content != null) {
-                earliest = Math.min(earliest, content.earliestExpiryMs());
+            var existingDatabase = databases.getIfPresent(number);
+            if (existingDatabase != null) {
+                earliestExpiryMs = Math.min(earliestExpiryMs, existingDatabase.earliestExpiryMs());
             }
         }
-        return expiryAlarm.trySetWakeTime(earliest) ? earliest : 0;
+        return expiryAlarm.trySetWakeTime(earliestExpiryMs) ? earliestExpiryMs : 0;
     }
 
     /// Whether the access's last [#runExpireCycle(Access, long)] left keys or fields that were due. If so, the
@@ -302,54 +302,55 @@ public final class Keyspace {
     /// Like [#flush(int, Runnable)], for a caller that holds all locks.
     public long flushLocked(int database) {
         if (database != ALL_DATABASES) {
-            var content = databases.getIfPresent(database);
-            var running = databases.snapshot();
-            if (running != null && content != null) {
-                running.beforeDatabaseFlush(content);
+            var existingDatabase = databases.getIfPresent(database);
+            var runningSnapshot = databases.runningSnapshot();
+            if (runningSnapshot != null && existingDatabase != null) {
+                runningSnapshot.beforeDatabaseFlush(existingDatabase);
             }
             return emptyDatabase(database, bytesPerKey());
         }
-        long size = emptyAllDatabases();
-        if (size > 0) {
+        long removedKeyCount = emptyAllDatabases();
+        if (removedKeyCount > 0) {
             flushAllCount.incrementAndGet();
         }
-        return size;
+        return removedKeyCount;
     }
 
     private long emptyAllDatabases() {
         double bytesPerKey = bytesPerKey();
-        long size = 0;
+        long removedKeyCount = 0;
         for (int each = 0; each < databaseCount(); each++) {
             if (keyCount(each) > 0) {
                 databases.cancelSnapshot();
             }
-            size += emptyDatabase(each, bytesPerKey);
+            removedKeyCount += emptyDatabase(each, bytesPerKey);
         }
-        return size;
+        return removedKeyCount;
     }
 
     private long emptyDatabase(int database, double bytesPerKey) {
-        var content = databases.getIfPresent(database);
-        if (content == null) {
+        var existingDatabase = databases.getIfPresent(database);
+        if (existingDatabase == null) {
             return 0;
         }
-        long size = content.keyCount();
-        var tables = content.detachTables(); // also without keys, because that frees the pages of its arrays
-        assert (tables.length > 0) == (size > 0) : "an empty slot has no table";
-        if (size > 0) {
-            changesWithoutOpenAccess.add(size);
-            reclaimer.freeTablesInBackground(tables, size, (long) (size * bytesPerKey));
+        long removedKeyCount = existingDatabase.keyCount();
+        var tableRoots =
+                existingDatabase.detachTables(); // also without keys, because that frees the pages of its arrays
+        assert (tableRoots.length > 0) == (removedKeyCount > 0) : "an empty slot has no table";
+        if (removedKeyCount > 0) {
+            changesWithoutOpenAccess.add(removedKeyCount);
+            reclaimer.freeTablesInBackground(tableRoots, removedKeyCount, (long) (removedKeyCount * bytesPerKey));
         }
-        return size;
+        return removedKeyCount;
     }
 
     /// The average size of all keys.
     private double bytesPerKey() {
-        long all = 0;
+        long totalKeyCount = 0;
         for (int number = 0; number < databaseCount(); number++) {
-            all += keyCount(number);
+            totalKeyCount += keyCount(number);
         }
-        return (double) Math.max(0, slab.usedBytes() - reclaimer.pendingBytes()) / Math.max(1, all);
+        return (double) Math.max(0, slab.usedBytes() - reclaimer.pendingBytes()) / Math.max(1, totalKeyCount);
     }
 
     /// How often all databases were emptied at once.
@@ -358,12 +359,12 @@ public final class Keyspace {
     }
 
     /// Swaps all keys of two databases. The caller holds all locks.
-    public void swapDatabasesLocked(int one, int other) {
-        var first = databases.getOrCreate(one);
-        var second = databases.getOrCreate(other);
-        var running = databases.snapshot();
-        if (running != null) {
-            running.beforeDatabaseSwap(one, other);
+    public void swapDatabasesLocked(int firstNumber, int secondNumber) {
+        var first = databases.getOrCreate(firstNumber);
+        var second = databases.getOrCreate(secondNumber);
+        var runningSnapshot = databases.runningSnapshot();
+        if (runningSnapshot != null) {
+            runningSnapshot.beforeDatabaseSwap(firstNumber, secondNumber);
         }
         first.swapContentWith(second);
         countChange();
@@ -403,9 +404,9 @@ public final class Keyspace {
     public void exportAllLocked(SnapshotSink sink, Runnable betweenBatches) {
         var exporter = new RecordExporter();
         for (int number = 0; number < databaseCount(); number++) {
-            var content = databases.getIfPresent(number);
-            if (content != null) {
-                exporter.exportAll(content, sink, betweenBatches);
+            var existingDatabase = databases.getIfPresent(number);
+            if (existingDatabase != null) {
+                exporter.exportAll(existingDatabase, sink, betweenBatches);
             }
         }
     }

@@ -18,7 +18,7 @@ import io.redpoll.platform.bytes.Slice;
 final class ListChunk {
     static final int HEADER_BYTES = 24;
 
-    private static final int NEXT_OFFSET = 8;
+    private static final int NEXT_CHUNK_OFFSET = 8;
     private static final int BLOCK_BYTES_OFFSET = 16;
     private static final int ROOM_BEFORE_OFFSET = 20;
 
@@ -26,100 +26,102 @@ final class ListChunk {
 
     /// Creates a chunk with an empty listpack.
     ///
-    /// @param inFront whether all room is before the listpack, instead of after it
-    static long create(SlabCache cache, int bytes, boolean inFront) {
-        long chunk = cache.allocate(bytes);
-        Memory.putLong(chunk, 0);
-        Memory.putLong(chunk + NEXT_OFFSET, 0);
-        Memory.putInt(chunk + BLOCK_BYTES_OFFSET, bytes);
-        Memory.putInt(chunk + ROOM_BEFORE_OFFSET, inFront ? bytes - HEADER_BYTES - Listpack.EMPTY_BYTES : 0);
-        Listpack.create(listpack(chunk));
-        return chunk;
+    /// @param hasRoomInFront whether all room is before the listpack, instead of after it
+    static long create(SlabCache cache, int blockBytes, boolean hasRoomInFront) {
+        long chunkAddress = cache.allocate(blockBytes);
+        Memory.putLong(chunkAddress, 0);
+        Memory.putLong(chunkAddress + NEXT_CHUNK_OFFSET, 0);
+        Memory.putInt(chunkAddress + BLOCK_BYTES_OFFSET, blockBytes);
+        Memory.putInt(
+                chunkAddress + ROOM_BEFORE_OFFSET,
+                hasRoomInFront ? blockBytes - HEADER_BYTES - Listpack.EMPTY_BYTES : 0);
+        Listpack.create(listpack(chunkAddress));
+        return chunkAddress;
     }
 
-    static void free(SlabCache cache, long chunk) {
-        cache.free(chunk, blockBytes(chunk));
+    static void free(SlabCache cache, long chunkAddress) {
+        cache.free(chunkAddress, blockBytes(chunkAddress));
     }
 
     /// Copies a chunk, without its links.
-    static long duplicate(SlabCache cache, long chunk) {
-        int bytes = blockBytes(chunk);
-        long duplicate = cache.allocate(bytes);
-        Memory.copy(chunk, duplicate, bytes);
-        setPrevious(duplicate, 0);
-        setNext(duplicate, 0);
-        return duplicate;
+    static long duplicate(SlabCache cache, long chunkAddress) {
+        int bytes = blockBytes(chunkAddress);
+        long copyAddress = cache.allocate(bytes);
+        Memory.copy(chunkAddress, copyAddress, bytes);
+        setPrevious(copyAddress, 0);
+        setNext(copyAddress, 0);
+        return copyAddress;
     }
 
-    static long previous(long chunk) {
-        return Memory.getLong(chunk);
+    static long previous(long chunkAddress) {
+        return Memory.getLong(chunkAddress);
     }
 
-    static void setPrevious(long chunk, long previous) {
-        Memory.putLong(chunk, previous);
+    static void setPrevious(long chunkAddress, long previousChunk) {
+        Memory.putLong(chunkAddress, previousChunk);
     }
 
-    static long next(long chunk) {
-        return Memory.getLong(chunk + NEXT_OFFSET);
+    static long next(long chunkAddress) {
+        return Memory.getLong(chunkAddress + NEXT_CHUNK_OFFSET);
     }
 
-    static void setNext(long chunk, long next) {
-        Memory.putLong(chunk + NEXT_OFFSET, next);
+    static void setNext(long chunkAddress, long nextChunk) {
+        Memory.putLong(chunkAddress + NEXT_CHUNK_OFFSET, nextChunk);
     }
 
-    static int blockBytes(long chunk) {
-        return Memory.getInt(chunk + BLOCK_BYTES_OFFSET);
+    static int blockBytes(long chunkAddress) {
+        return Memory.getInt(chunkAddress + BLOCK_BYTES_OFFSET);
     }
 
     /// Address of the listpack; valid until the chunk is changed.
-    static long listpack(long chunk) {
-        return chunk + HEADER_BYTES + Memory.getInt(chunk + ROOM_BEFORE_OFFSET);
+    static long listpack(long chunkAddress) {
+        return chunkAddress + HEADER_BYTES + Memory.getInt(chunkAddress + ROOM_BEFORE_OFFSET);
     }
 
-    static int elementCount(long chunk) {
-        return Listpack.count(listpack(chunk));
+    static int elementCount(long chunkAddress) {
+        return Listpack.count(listpack(chunkAddress));
     }
 
     /// The least number of bytes that the chunk needs for its content.
-    static int usedBytes(long chunk) {
-        return HEADER_BYTES + Listpack.bytes(listpack(chunk));
+    static int usedBytes(long chunkAddress) {
+        return HEADER_BYTES + Listpack.bytes(listpack(chunkAddress));
     }
 
-    static int roomBefore(long chunk) {
-        return Memory.getInt(chunk + ROOM_BEFORE_OFFSET);
+    static int roomBeforeBytes(long chunkAddress) {
+        return Memory.getInt(chunkAddress + ROOM_BEFORE_OFFSET);
     }
 
-    static int roomAfter(long chunk) {
-        return blockBytes(chunk) - usedBytes(chunk) - roomBefore(chunk);
+    static int roomAfterBytes(long chunkAddress) {
+        return blockBytes(chunkAddress) - usedBytes(chunkAddress) - roomBeforeBytes(chunkAddress);
     }
 
     /// Moves the listpack, so that all room is on one side of it.
-    static void moveRoomToOneSide(long chunk, boolean inFront) {
-        int room = inFront ? blockBytes(chunk) - usedBytes(chunk) : 0;
-        long listpack = listpack(chunk);
-        Memory.move(listpack, chunk + HEADER_BYTES + room, Listpack.bytes(listpack));
-        Memory.putInt(chunk + ROOM_BEFORE_OFFSET, room);
+    static void moveRoomToOneSide(long chunkAddress, boolean inFront) {
+        int bytesInFront = inFront ? blockBytes(chunkAddress) - usedBytes(chunkAddress) : 0;
+        long listpackAddress = listpack(chunkAddress);
+        Memory.move(listpackAddress, chunkAddress + HEADER_BYTES + bytesInFront, Listpack.bytes(listpackAddress));
+        Memory.putInt(chunkAddress + ROOM_BEFORE_OFFSET, bytesInFront);
     }
 
     /// Copies the content of a chunk, including its links, to another one that is large enough.
-    static void copyContentTo(long chunk, long target, boolean inFront) {
-        setPrevious(target, previous(chunk));
-        setNext(target, next(chunk));
-        int room = inFront ? blockBytes(target) - usedBytes(chunk) : 0;
-        Memory.putInt(target + ROOM_BEFORE_OFFSET, room);
-        Memory.copy(listpack(chunk), listpack(target), Listpack.bytes(listpack(chunk)));
+    static void copyContentTo(long chunkAddress, long targetChunk, boolean inFront) {
+        setPrevious(targetChunk, previous(chunkAddress));
+        setNext(targetChunk, next(chunkAddress));
+        int bytesInFront = inFront ? blockBytes(targetChunk) - usedBytes(chunkAddress) : 0;
+        Memory.putInt(targetChunk + ROOM_BEFORE_OFFSET, bytesInFront);
+        Memory.copy(listpack(chunkAddress), listpack(targetChunk), Listpack.bytes(listpack(chunkAddress)));
     }
 
     /// Inserts an element at the front. There must be room before the listpack.
-    static void insertFirst(long chunk, Slice value) {
-        setListpackAddress(chunk, Listpack.insertFirst(listpack(chunk), value));
+    static void insertFirst(long chunkAddress, Slice value) {
+        setListpackAddress(chunkAddress, Listpack.insertFirst(listpack(chunkAddress), value));
     }
 
-    static void removeFirst(long chunk, int count) {
-        setListpackAddress(chunk, Listpack.removeFirst(listpack(chunk), count));
+    static void removeFirst(long chunkAddress, int count) {
+        setListpackAddress(chunkAddress, Listpack.removeFirst(listpack(chunkAddress), count));
     }
 
-    private static void setListpackAddress(long chunk, long listpack) {
-        Memory.putInt(chunk + ROOM_BEFORE_OFFSET, (int) (listpack - chunk - HEADER_BYTES));
+    private static void setListpackAddress(long chunkAddress, long listpackAddress) {
+        Memory.putInt(chunkAddress + ROOM_BEFORE_OFFSET, (int) (listpackAddress - chunkAddress - HEADER_BYTES));
     }
 }

@@ -12,16 +12,16 @@ final class ListCursor {
     /// The element; 0 before the first and after the last one.
     long entryAddress;
 
-    private long chainHeader;
-    private long listpack;
+    private long chainHeaderAddress;
+    private long listpackAddress;
     private boolean isPacked;
 
     /// @param kind the type and encoding, see [Encoding]
-    /// @param value the address of the value in its key's record
-    ListCursor open(int kind, long value) {
+    /// @param valueAddress the address of the value in its key's record
+    ListCursor open(int kind, long valueAddress) {
         isPacked = Encoding.encodingOfKind(kind) == Encoding.LISTPACK;
-        chainHeader = value;
-        listpack = value;
+        chainHeaderAddress = valueAddress;
+        listpackAddress = valueAddress;
         chunkAddress = 0;
         entryAddress = 0;
         return this;
@@ -31,33 +31,33 @@ final class ListCursor {
     /// chunks without reading their elements.
     boolean seek(long index) {
         if (isPacked) {
-            entryAddress = Listpack.seek(listpack, index);
+            entryAddress = Listpack.seek(listpackAddress, index);
             return entryAddress != 0;
         }
-        long count = ChunkChain.elementCount(chainHeader);
-        long at = index < 0 ? index + count : index;
-        if (at < 0 || at >= count) {
+        long count = ChunkChain.elementCount(chainHeaderAddress);
+        long offsetInList = index < 0 ? index + count : index;
+        if (offsetInList < 0 || offsetInList >= count) {
             entryAddress = 0;
             return false;
         }
-        if (at < count / 2) {
-            chunkAddress = ChunkChain.headChunk(chainHeader);
-            for (long size = ListChunk.elementCount(chunkAddress);
-                    at >= size;
-                    size = ListChunk.elementCount(chunkAddress)) {
-                at -= size;
+        if (offsetInList < count / 2) {
+            chunkAddress = ChunkChain.headChunk(chainHeaderAddress);
+            for (long elementsInChunk = ListChunk.elementCount(chunkAddress);
+                    offsetInList >= elementsInChunk;
+                    elementsInChunk = ListChunk.elementCount(chunkAddress)) {
+                offsetInList -= elementsInChunk;
                 chunkAddress = ListChunk.next(chunkAddress);
             }
         } else {
-            chunkAddress = ChunkChain.tailChunk(chainHeader);
-            at -= count - ListChunk.elementCount(chunkAddress);
-            while (at < 0) {
+            chunkAddress = ChunkChain.tailChunk(chainHeaderAddress);
+            offsetInList -= count - ListChunk.elementCount(chunkAddress);
+            while (offsetInList < 0) {
                 chunkAddress = ListChunk.previous(chunkAddress);
-                at += ListChunk.elementCount(chunkAddress);
+                offsetInList += ListChunk.elementCount(chunkAddress);
             }
         }
-        listpack = ListChunk.listpack(chunkAddress);
-        entryAddress = Listpack.seek(listpack, at);
+        listpackAddress = ListChunk.listpack(chunkAddress);
+        entryAddress = Listpack.seek(listpackAddress, offsetInList);
         return true;
     }
 
@@ -72,7 +72,7 @@ final class ListCursor {
 
     /// Goes to the previous element.
     boolean previous() {
-        entryAddress = Listpack.previous(listpack, entryAddress);
+        entryAddress = Listpack.previous(listpackAddress, entryAddress);
         if (entryAddress == 0 && chunkAddress != 0) {
             enterChunk(ListChunk.previous(chunkAddress), false);
         }
@@ -83,8 +83,8 @@ final class ListCursor {
     void enterChunk(long newChunk, boolean atFirstEntry) {
         chunkAddress = newChunk;
         if (newChunk != 0) {
-            listpack = ListChunk.listpack(newChunk);
-            entryAddress = atFirstEntry ? Listpack.first(listpack) : Listpack.last(listpack);
+            listpackAddress = ListChunk.listpack(newChunk);
+            entryAddress = atFirstEntry ? Listpack.first(listpackAddress) : Listpack.last(listpackAddress);
         } else {
             entryAddress = 0;
         }
@@ -93,9 +93,11 @@ final class ListCursor {
     /// Begins an iteration at the head or at the tail.
     boolean beginIteration(boolean atHead) {
         if (isPacked) {
-            entryAddress = atHead ? Listpack.first(listpack) : Listpack.last(listpack);
+            entryAddress = atHead ? Listpack.first(listpackAddress) : Listpack.last(listpackAddress);
         } else {
-            enterChunk(atHead ? ChunkChain.headChunk(chainHeader) : ChunkChain.tailChunk(chainHeader), atHead);
+            enterChunk(
+                    atHead ? ChunkChain.headChunk(chainHeaderAddress) : ChunkChain.tailChunk(chainHeaderAddress),
+                    atHead);
         }
         return entryAddress != 0;
     }

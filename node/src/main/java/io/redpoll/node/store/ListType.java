@@ -12,37 +12,37 @@ final class ListType implements ValueType {
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         return encoding == Encoding.QUICKLIST ? "quicklist" : "listpack";
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
-        return ChunkChain.elementCount(value);
+    public long estimateElements(int encoding, long valueAddress) {
+        return ChunkChain.elementCount(valueAddress);
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
-        return ChunkChain.chunkCount(value);
+    public long estimateBlocks(int encoding, long valueAddress) {
+        return ChunkChain.chunkCount(valueAddress);
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
-        return ChunkChain.estimateChunkBytes(value, samples);
+    public long externalBytes(int encoding, long valueAddress, long sampleCountMax) {
+        return ChunkChain.estimateChunkBytes(valueAddress, sampleCountMax);
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {
-        ChunkChain.free(cache, value);
+    public void free(SlabCache cache, int encoding, long valueAddress) {
+        ChunkChain.free(cache, valueAddress);
     }
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
-        ChunkChain.copyChunks(cache, value);
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {
+        ChunkChain.copyChunks(cache, valueAddress);
     }
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
-        return mover.moveChunkChain(value, (int) position);
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
+        return mover.moveChunkChain(valueAddress, (int) position);
     }
 }

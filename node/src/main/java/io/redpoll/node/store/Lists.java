@@ -21,7 +21,7 @@ public final class Lists {
     private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final ChunkChain chain;
+    private final ChunkChain chunkChain;
     private final ListCursor cursor = new ListCursor();
     private final ListpackText elementDecoder = new ListpackText();
     private final ListpackText movedElementDecoder = new ListpackText();
@@ -38,7 +38,7 @@ public final class Lists {
         this.access = access;
         this.table = access.table();
         this.cache = access.cache();
-        this.chain = new ChunkChain(cache);
+        this.chunkChain = new ChunkChain(cache);
     }
 
     /// Opens the list at a key for reading.
@@ -59,10 +59,10 @@ public final class Lists {
         return open(newKey, access.findForWrite(newKey, Type.LIST));
     }
 
-    private boolean open(Slice newKey, long found) {
+    private boolean open(Slice newKey, long foundRecord) {
         currentKey = newKey;
-        currentRecord = found;
-        if (found == 0) {
+        currentRecord = foundRecord;
+        if (foundRecord == 0) {
             return false;
         }
         if (!isPacked()) {
@@ -73,7 +73,7 @@ public final class Lists {
 
     private void openChain() {
         var limits = access.encodingLimits();
-        chain.open(KeyRecord.valueAddress(currentRecord), limits.listNodeBytesMax(), limits.listNodeEntriesMax());
+        chunkChain.open(KeyRecord.valueAddress(currentRecord), limits.listNodeBytesMax(), limits.listNodeEntriesMax());
     }
 
     private boolean isPacked() {
@@ -118,15 +118,15 @@ public final class Lists {
     ///
     /// @param fromHead whether to search from the head, in ascending order; otherwise from the tail, in descending
     ///     order
-    /// @param comparedMax the maximum number of elements to compare
+    /// @param comparisonsMax the maximum number of elements to compare
     /// @param visitor returns whether to continue
-    public void visitMatchingIndexes(Slice wanted, boolean fromHead, long comparedMax, LongPredicate visitor) {
+    public void visitMatchingIndexes(Slice soughtValue, boolean fromHead, long comparisonsMax, LongPredicate visitor) {
         if (currentRecord == 0 || !openCursor().beginIteration(fromHead)) {
             return;
         }
         long index = fromHead ? 0 : count() - 1;
-        for (long left = comparedMax; left > 0; left--) {
-            if (Listpack.entryEquals(cursor.entryAddress, wanted) && !visitor.test(index)) {
+        for (long left = comparisonsMax; left > 0; left--) {
+            if (Listpack.entryEquals(cursor.entryAddress, soughtValue) && !visitor.test(index)) {
                 return;
             }
             index += fromHead ? 1 : -1;
@@ -152,7 +152,7 @@ public final class Lists {
                     atHead ? Listpack.entriesStartAddress(valueAddress()) : Listpack.entriesEndAddress(valueAddress()),
                     value);
         } else {
-            chain.push(atHead, value);
+            chunkChain.push(atHead, value);
         }
     }
 
@@ -164,8 +164,8 @@ public final class Lists {
                 && Listpack.count(valueAddress()) < limits.listNodeEntriesMax();
     }
 
-    private void insertPacked(long at, Slice value) {
-        long offset = at - valueAddress();
+    private void insertPacked(long insertAddress, Slice value) {
+        long offset = insertAddress - valueAddress();
         resizeListpack(Listpack.bytes(valueAddress()) + Listpack.entryBytesFor(value));
         Listpack.insert(valueAddress(), valueAddress() + offset, value);
     }
@@ -175,17 +175,17 @@ public final class Lists {
     }
 
     private void convertListpackToChain() {
-        int bytes = Listpack.bytes(valueAddress());
-        long copy = cache.allocate(bytes);
-        Memory.copy(valueAddress(), copy, bytes);
+        int listpackBytes = Listpack.bytes(valueAddress());
+        long copyAddress = cache.allocate(listpackBytes);
+        Memory.copy(valueAddress(), copyAddress, listpackBytes);
         currentRecord = table.replaceRecord(
                 currentRecord, currentKey, QUICKLIST_KIND, ChunkChain.HEADER_BYTES, KeyRecord.expiresAt(currentRecord));
         ChunkChain.create(valueAddress());
         openChain();
-        if (!Listpack.isEmpty(copy)) {
-            chain.fillFrom(copy);
+        if (!Listpack.isEmpty(copyAddress)) {
+            chunkChain.fillFrom(copyAddress);
         }
-        cache.free(copy, bytes);
+        cache.free(copyAddress, listpackBytes);
     }
 
     /// Converts a list with a single chunk back to the packed encoding, if it is at most half as large as a packed list
@@ -193,28 +193,29 @@ public final class Lists {
     /// listTypeTryConvertQuicklist).
     private void packIfShort() {
         var limits = access.encodingLimits();
-        long only = ChunkChain.headChunk(valueAddress());
+        long onlyChunk = ChunkChain.headChunk(valueAddress());
         if (ChunkChain.chunkCount(valueAddress()) != 1) {
             return;
         }
-        long listpack = ListChunk.listpack(only);
-        int bytes = Listpack.bytes(listpack);
-        if (bytes > limits.listNodeBytesMax() / 2 || Listpack.count(listpack) > limits.listNodeEntriesMax() / 2) {
+        long listpackAddress = ListChunk.listpack(onlyChunk);
+        int listpackBytes = Listpack.bytes(listpackAddress);
+        if (listpackBytes > limits.listNodeBytesMax() / 2
+                || Listpack.count(listpackAddress) > limits.listNodeEntriesMax() / 2) {
             return;
         }
-        long copy = cache.allocate(bytes);
-        Memory.copy(listpack, copy, bytes);
+        long copyAddress = cache.allocate(listpackBytes);
+        Memory.copy(listpackAddress, copyAddress, listpackBytes);
         currentRecord = table.replaceRecord(
-                currentRecord, currentKey, LISTPACK_KIND, bytes, KeyRecord.expiresAt(currentRecord));
-        Memory.copy(copy, valueAddress(), bytes);
-        cache.free(copy, bytes);
+                currentRecord, currentKey, LISTPACK_KIND, listpackBytes, KeyRecord.expiresAt(currentRecord));
+        Memory.copy(copyAddress, valueAddress(), listpackBytes);
+        cache.free(copyAddress, listpackBytes);
     }
 
     /// Removes the first or the last element of the current list, which must not be empty.
     public void pop(boolean atHead) {
         countRemoval();
         if (!isPacked()) {
-            chain.pop(atHead);
+            chunkChain.pop(atHead);
         } else {
             Listpack.remove(valueAddress(), atHead ? Listpack.first(valueAddress()) : Listpack.last(valueAddress()), 1);
             resizeListpack(Listpack.bytes(valueAddress()));
@@ -238,25 +239,25 @@ public final class Lists {
             hasShrunk = true;
         }
         if (!isPacked()) {
-            chain.set(cursor, value);
+            chunkChain.set(cursor, value);
             return true;
         }
         long offset = cursor.entryAddress - valueAddress();
-        int growth = Listpack.entryBytesFor(value) - Listpack.storedEntryBytes(cursor.entryAddress);
-        int bytes = Listpack.bytes(valueAddress());
-        if (growth > 0) {
-            resizeListpack(bytes + growth);
+        int growthBytes = Listpack.entryBytesFor(value) - Listpack.storedEntryBytes(cursor.entryAddress);
+        int listpackBytes = Listpack.bytes(valueAddress());
+        if (growthBytes > 0) {
+            resizeListpack(listpackBytes + growthBytes);
         }
         Listpack.replace(valueAddress(), valueAddress() + offset, value);
-        if (growth < 0) {
-            resizeListpack(bytes + growth);
+        if (growthBytes < 0) {
+            resizeListpack(listpackBytes + growthBytes);
         }
         return true;
     }
 
     /// Inserts a value before or after the first element of the current list that is equal to `pivot`; returns false if
     /// there is none.
-    public boolean insert(boolean after, Slice pivot, Slice value) {
+    public boolean insert(boolean insertsAfterPivot, Slice pivot, Slice value) {
         long index = indexOf(pivot);
         if (index < 0) {
             return false;
@@ -267,22 +268,24 @@ public final class Lists {
             openCursor().seek(index);
         }
         if (!isPacked()) {
-            chain.insert(cursor, after, value);
+            chunkChain.insert(cursor, insertsAfterPivot, value);
         } else {
             insertPacked(
-                    after ? cursor.entryAddress + Listpack.storedEntryBytes(cursor.entryAddress) : cursor.entryAddress,
+                    insertsAfterPivot
+                            ? cursor.entryAddress + Listpack.storedEntryBytes(cursor.entryAddress)
+                            : cursor.entryAddress,
                     value);
         }
         return true;
     }
 
     /// Moves the cursor to the first element that equals the value, and returns its index; −1 if there is none.
-    private long indexOf(Slice wanted) {
+    private long indexOf(Slice soughtValue) {
         if (currentRecord == 0 || !openCursor().beginIteration(true)) {
             return -1;
         }
         for (long index = 0; ; index++) {
-            if (Listpack.entryEquals(cursor.entryAddress, wanted)) {
+            if (Listpack.entryEquals(cursor.entryAddress, soughtValue)) {
                 return index;
             }
             if (!cursor.next()) {
@@ -294,102 +297,105 @@ public final class Lists {
     /// Removes elements that are equal to a value from the current list, at most `countMax`, starting at one end.
     ///
     /// @return how many were removed
-    public long remove(boolean fromHead, long countMax, Slice wanted) {
+    public long remove(boolean fromHead, long countMax, Slice valueToRemove) {
         if (currentRecord == 0 || !openCursor().beginIteration(fromHead)) {
             return 0;
         }
-        long count =
-                isPacked() ? removePacked(fromHead, countMax, wanted) : removeFromChain(fromHead, countMax, wanted);
-        if (count > 0) {
+        long removedCount = isPacked()
+                ? removePacked(fromHead, countMax, valueToRemove)
+                : removeFromChain(fromHead, countMax, valueToRemove);
+        if (removedCount > 0) {
             countRemoval();
         }
-        return count;
+        return removedCount;
     }
 
-    private long removePacked(boolean fromHead, long countMax, Slice wanted) {
-        long listpack = valueAddress();
-        long count = 0;
-        long entry = cursor.entryAddress;
-        while (entry != 0 && count < countMax) {
+    private long removePacked(boolean fromHead, long countMax, Slice valueToRemove) {
+        long listpackAddress = valueAddress();
+        long removedCount = 0;
+        long entryAddress = cursor.entryAddress;
+        while (entryAddress != 0 && removedCount < countMax) {
             // In reverse order, removing an entry does not change the addresses of the next ones to check.
-            long before = fromHead ? 0 : Listpack.previous(listpack, entry);
-            if (Listpack.entryEquals(entry, wanted)) {
-                Listpack.remove(listpack, entry, 1);
-                count++;
-                entry = fromHead ? Listpack.entryOrZero(entry) : before;
+            long previousEntry = fromHead ? 0 : Listpack.previous(listpackAddress, entryAddress);
+            if (Listpack.entryEquals(entryAddress, valueToRemove)) {
+                Listpack.remove(listpackAddress, entryAddress, 1);
+                removedCount++;
+                entryAddress = fromHead ? Listpack.entryOrZero(entryAddress) : previousEntry;
             } else {
-                entry = fromHead ? Listpack.next(entry) : before;
+                entryAddress = fromHead ? Listpack.next(entryAddress) : previousEntry;
             }
         }
-        if (count > 0) {
-            resizeListpack(Listpack.bytes(listpack));
+        if (removedCount > 0) {
+            resizeListpack(Listpack.bytes(listpackAddress));
         }
-        return count;
+        return removedCount;
     }
 
-    private long removeFromChain(boolean fromHead, long countMax, Slice wanted) {
-        long count = 0;
-        long chunk = fromHead ? ChunkChain.headChunk(valueAddress()) : ChunkChain.tailChunk(valueAddress());
-        boolean followsChange = false;
-        while (chunk != 0 && (count < countMax || followsChange)) {
-            long nextChunk = fromHead ? ListChunk.next(chunk) : ListChunk.previous(chunk);
-            int before = ListChunk.elementCount(chunk);
-            int removedCount = chain.removeEqual(chunk, fromHead, countMax - count, wanted);
-            count += removedCount;
-            if ((removedCount > 0 || followsChange) && removedCount < before) {
-                chain.compact(chunk, fromHead);
+    private long removeFromChain(boolean fromHead, long countMax, Slice valueToRemove) {
+        long totalRemoved = 0;
+        long chunkAddress = fromHead ? ChunkChain.headChunk(valueAddress()) : ChunkChain.tailChunk(valueAddress());
+        boolean wasPreviousChunkChanged = false;
+        while (chunkAddress != 0 && (totalRemoved < countMax || wasPreviousChunkChanged)) {
+            long nextChunk = fromHead ? ListChunk.next(chunkAddress) : ListChunk.previous(chunkAddress);
+            int elementsInChunk = ListChunk.elementCount(chunkAddress);
+            int removedCount = chunkChain.removeEqual(chunkAddress, fromHead, countMax - totalRemoved, valueToRemove);
+            totalRemoved += removedCount;
+            if ((removedCount > 0 || wasPreviousChunkChanged) && removedCount < elementsInChunk) {
+                chunkChain.mergeOrShrinkChunk(chunkAddress, fromHead);
             }
-            followsChange = removedCount > 0;
-            chunk = nextChunk;
+            wasPreviousChunkChanged = removedCount > 0;
+            chunkAddress = nextChunk;
         }
-        return count;
+        return totalRemoved;
     }
 
     /// Keeps the elements of the current list from one index to another, both from 0 and within the list; removes all
-    /// if `last` is less than `first`.
-    public void trim(long first, long last) {
+    /// if `lastKeptIndex` is less than `firstKeptIndex`.
+    public void trim(long firstKeptIndex, long lastKeptIndex) {
         long count = count();
-        long atHead = last < first ? count : first;
-        long atTail = last < first ? 0 : count - 1 - last;
-        if (atHead == 0 && atTail == 0) {
+        long removedAtHead = lastKeptIndex < firstKeptIndex ? count : firstKeptIndex;
+        long removedAtTail = lastKeptIndex < firstKeptIndex ? 0 : count - 1 - lastKeptIndex;
+        if (removedAtHead == 0 && removedAtTail == 0) {
             changeCount++; // as in Redis, LTRIM has its event even if it removes nothing
             return;
         }
         countRemoval();
         if (!isPacked()) {
-            chain.trim(true, atHead);
-            chain.trim(false, atTail);
+            chunkChain.trim(true, removedAtHead);
+            chunkChain.trim(false, removedAtTail);
             return;
         }
-        long listpack = valueAddress();
-        if (atTail > 0) {
-            Listpack.remove(listpack, Listpack.seek(listpack, count - atTail), (int) atTail);
+        long listpackAddress = valueAddress();
+        if (removedAtTail > 0) {
+            Listpack.remove(
+                    listpackAddress, Listpack.seek(listpackAddress, count - removedAtTail), (int) removedAtTail);
         }
-        if (atHead > 0) {
-            Listpack.remove(listpack, Listpack.first(listpack), (int) atHead);
+        if (removedAtHead > 0) {
+            Listpack.remove(listpackAddress, Listpack.first(listpackAddress), (int) removedAtHead);
         }
-        resizeListpack(Listpack.bytes(listpack));
+        resizeListpack(Listpack.bytes(listpackAddress));
     }
 
     /// Moves an element from one end of a list, which must not be empty, to an end of the same or another list, and
     /// reports both changes.
     ///
-    /// @param receiver receives the element before it is moved
+    /// @param onElementMoved receives the element before it is moved
     /// @throws WrongTypeException if one of the keys has another type
-    public void moveElement(Slice from, boolean fromHead, Slice to, boolean toHead, Consumer<Slice> receiver) {
-        openForWrite(to);
-        openForWrite(from);
+    public void moveElement(
+            Slice sourceKey, boolean fromHead, Slice targetKey, boolean toHead, Consumer<Slice> onElementMoved) {
+        openForWrite(targetKey);
+        openForWrite(sourceKey);
         openCursor().beginIteration(fromHead);
         var value = movedElementDecoder.ofEntry(cursor.entryAddress);
-        receiver.accept(value);
-        if (from.sameAs(to)) {
+        onElementMoved.accept(value);
+        if (sourceKey.sameAs(targetKey)) {
             rotate(fromHead, toHead, value);
         } else {
             // Changing one list does not change the address of the other list's elements.
-            openForWrite(to);
+            openForWrite(targetKey);
             push(toHead, value);
             finishChanges(toHead ? Event.LPUSH : Event.RPUSH);
-            openForWrite(from);
+            openForWrite(sourceKey);
             pop(fromHead);
             finishChanges(fromHead ? Event.LPOP : Event.RPOP);
         }
@@ -397,13 +403,13 @@ public final class Lists {
 
     private void rotate(boolean fromHead, boolean toHead, Slice value) {
         int bytes = value.length();
-        long copy = cache.allocate(bytes);
-        Memory.copy(value.address(), copy, bytes);
+        long copyAddress = cache.allocate(bytes);
+        Memory.copy(value.address(), copyAddress, bytes);
         pop(fromHead);
-        push(toHead, rotatedElement.point(copy, bytes));
+        push(toHead, rotatedElement.point(copyAddress, bytes));
         access.reportChange(currentKey, toHead ? Event.LPUSH : Event.RPUSH);
         access.reportChange(currentKey, fromHead ? Event.LPOP : Event.RPOP);
-        cache.free(copy, bytes);
+        cache.free(copyAddress, bytes);
     }
 
     /// Completes the changes of the current list: reports them as one event, and removes the key if no element is left.

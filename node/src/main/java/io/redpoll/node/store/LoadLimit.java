@@ -13,12 +13,12 @@ import java.util.concurrent.locks.LockSupport;
 /// counts on [Swap].
 public final class LoadLimit {
     /// A start never refuses this much data, because a running node accepts it.
-    private static final long ALWAYS_ACCEPTED_BYTES =
+    private static final long UNCHECKED_DATA_BYTES_MAX =
             ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// How far a master may take its replica above the ceiling: more than clients can, and less than the load at
     /// the start, so that the replica can start again.
-    private static final long REPLICA_EXCESS_BYTES_MAX = 16 << 20;
+    private static final long REPLICA_BYTES_OVER_CEILING_MAX = 16 << 20;
 
     /// How long a replica waits for clients to be closed and for buffers to be written.
     private static final int REPLICA_ROOM_TIMEOUT_MS = 1_000;
@@ -31,15 +31,15 @@ public final class LoadLimit {
         T run() throws IOException;
     }
 
-    private final MemoryUsage usage;
+    private final MemoryUsage memoryUsage;
     private final Slab slab;
     private volatile long alwaysAcceptedBytes;
     private volatile boolean isLoading;
-    private volatile boolean isExceeded;
+    private volatile boolean isLimitExceeded;
     private volatile boolean isReplicating;
 
-    LoadLimit(MemoryUsage usage, Slab slab) {
-        this.usage = usage;
+    LoadLimit(MemoryUsage memoryUsage, Slab slab) {
+        this.memoryUsage = memoryUsage;
         this.slab = slab;
     }
 
@@ -47,7 +47,7 @@ public final class LoadLimit {
     ///
     /// @throws IOException if the load fails, or the data fits neither into the memory nor on the disk
     public <T> T runLoad(Load<T> load) throws IOException {
-        return runLoad(load, ALWAYS_ACCEPTED_BYTES);
+        return runLoad(load, UNCHECKED_DATA_BYTES_MAX);
     }
 
     /// Like [#runLoad(Load)], while clients may hold much of the memory. Even little data may not fit then.
@@ -57,17 +57,17 @@ public final class LoadLimit {
 
     private <T> T runLoad(Load<T> load, long uncheckedDataBytesMax) throws IOException {
         this.alwaysAcceptedBytes = uncheckedDataBytesMax;
-        isExceeded = false;
+        isLimitExceeded = false;
         isLoading = true;
         Swap.PROCESS.setLoading(true);
         try {
             var result = load.run();
-            if (isExceeded) {
+            if (isLimitExceeded) {
                 throw new IOException("a script has ignored the failure of a command");
             }
             return result;
         } catch (IOException | RuntimeException e) {
-            if (isExceeded) {
+            if (isLimitExceeded) {
                 throw new IOException(
                         "The data does not fit into the memory limit of the process: raise it, or free disk space in dir",
                         e);
@@ -85,7 +85,7 @@ public final class LoadLimit {
 
     /// Until [#endReplication()], a write that does not fit fails, and so do all writes after it.
     public void beginReplication() {
-        isExceeded = false;
+        isLimitExceeded = false;
         isReplicating = true;
     }
 
@@ -95,14 +95,14 @@ public final class LoadLimit {
 
     /// Whether a write was refused since [#beginReplication()].
     public boolean isExceeded() {
-        return isExceeded;
+        return isLimitExceeded;
     }
 
     /// Called before a replica fills a buffer with the data of its master.
     ///
     /// @throws ReplicaFullException if this many more bytes do not fit soon
     public static void requireRoomForMasterData(long bytes) {
-        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, REPLICA_EXCESS_BYTES_MAX)) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, REPLICA_BYTES_OVER_CEILING_MAX)) {
             throw new ReplicaFullException();
         }
     }
@@ -120,10 +120,10 @@ public final class LoadLimit {
     /// Whether the replication has room for this many more bytes. If not, it [fails][#isExceeded()].
     boolean tryMakeRoomForMasterData(long bytes) {
         if (isReplicating
-                && (isExceeded
+                && (isLimitExceeded
                         || (MemoryCeiling.MEMORY_LIMIT_BYTES > 0
                                 && !awaitRoomForMasterData(bytes, allowedExcessBytes())))) {
-            isExceeded = true;
+            isLimitExceeded = true;
             return false;
         }
         return true;
@@ -132,21 +132,21 @@ public final class LoadLimit {
     /// More data than a master with this limit accepts must stay below the ceiling, because the JVM may still grow.
     /// Swapped data counts, too.
     private long allowedExcessBytes() {
-        return usage.usedBytes() > ALWAYS_ACCEPTED_BYTES
+        return memoryUsage.usedBytes() > UNCHECKED_DATA_BYTES_MAX
                 ? -Swap.PROCESS.swapGrowthSinceLoadBytes()
-                : REPLICA_EXCESS_BYTES_MAX;
+                : REPLICA_BYTES_OVER_CEILING_MAX;
     }
 
     void refuseIfApplyingMasterData() {
         if (isReplicating) {
-            throw replicationFailure();
+            throw markReplicaFull();
         }
     }
 
     /// Stops the replication if clients have left less than this much of the heap, which is always limited.
     void requireHeapForMasterCommand(long bytes) {
         if (isReplicating && !heapHasRoom(bytes)) {
-            throw replicationFailure();
+            throw markReplicaFull();
         }
     }
 
@@ -155,8 +155,8 @@ public final class LoadLimit {
         return bytes <= UNCHECKED_HEAP_BYTES_MAX || MeasuredHeap.hasRoom(bytes);
     }
 
-    private ReplicaFullException replicationFailure() {
-        isExceeded = true;
+    private ReplicaFullException markReplicaFull() {
+        isLimitExceeded = true;
         return new ReplicaFullException();
     }
 
@@ -176,25 +176,25 @@ public final class LoadLimit {
                 - Swap.PROCESS.swapOverheadBytes();
         boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + slab.unusedBytesInSpans());
         if (!fits && !Swap.PROCESS.canSwapWhileLoading(bytes)) {
-            throw loadFailure();
+            throw markLoadTooLarge();
         }
     }
 
     /// The swap files count, because even little data can fill them with its gaps.
     private boolean isAlwaysAccepted(long moreBytes) {
-        return Math.max(usage.usedBytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= alwaysAcceptedBytes;
+        return Math.max(memoryUsage.usedBytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= alwaysAcceptedBytes;
     }
 
     /// Like [#requireRoom(long)], for buffers, of which only the large ones can be swapped.
     void requireRoomForBuffers(long bytes) {
         requireRoom(bytes);
         if (isLoading && MemoryCeiling.isAboveLimitWith(bytes)) {
-            throw loadFailure();
+            throw markLoadTooLarge();
         }
     }
 
-    private LoadTooLargeException loadFailure() {
-        isExceeded = true;
-        return new LoadTooLargeException(usage.usedBytes());
+    private LoadTooLargeException markLoadTooLarge() {
+        isLimitExceeded = true;
+        return new LoadTooLargeException(memoryUsage.usedBytes());
     }
 }

@@ -35,78 +35,81 @@ final class MemberRecord {
         return (parts & HAS_SCORE_OR_EXPIRY) != 0 ? bytes + 8 : bytes;
     }
 
-    static long bytes(long record) {
-        return bytes(optionalParts(record), nameLength(record), valueLength(record));
+    static long bytes(long recordAddress) {
+        return bytes(optionalParts(recordAddress), nameLength(recordAddress), valueLength(recordAddress));
     }
 
     /// Writes everything but the word and the value.
-    static void writeHeaderAndName(long record, int parts, Slice name, int valueLength) {
+    static void writeHeaderAndName(long recordAddress, int parts, Slice name, int valueLength) {
         int nameLength = name.length();
-        int namePower = lengthWidthLog2(nameLength);
+        int nameWidthLog2 = lengthWidthLog2(nameLength);
         boolean hasValue = (parts & HAS_VALUE) != 0;
-        int valuePower = hasValue ? lengthWidthLog2(valueLength) : 0;
-        Memory.putByte(record, (byte) (parts | (namePower << NAME_WIDTH_SHIFT) | (valuePower << VALUE_WIDTH_SHIFT)));
-        putLength(record + 1, namePower, nameLength);
+        int valueWidthLog2 = hasValue ? lengthWidthLog2(valueLength) : 0;
+        Memory.putByte(recordAddress, (byte)
+                (parts | (nameWidthLog2 << NAME_WIDTH_SHIFT) | (valueWidthLog2 << VALUE_WIDTH_SHIFT)));
+        putLength(recordAddress + 1, nameWidthLog2, nameLength);
         if (hasValue) {
-            putLength(record + 1 + (1 << namePower), valuePower, valueLength);
+            putLength(recordAddress + 1 + (1 << nameWidthLog2), valueWidthLog2, valueLength);
         }
-        Memory.copy(name.address(), nameAddress(record), nameLength);
+        Memory.copy(name.address(), nameAddress(recordAddress), nameLength);
     }
 
-    static int optionalParts(long record) {
-        return Memory.getByte(record) & (HAS_SCORE_OR_EXPIRY | HAS_VALUE);
+    static int optionalParts(long recordAddress) {
+        return Memory.getByte(recordAddress) & (HAS_SCORE_OR_EXPIRY | HAS_VALUE);
     }
 
-    static boolean hasScoreOrExpiry(long record) {
-        return (Memory.getByte(record) & HAS_SCORE_OR_EXPIRY) != 0;
+    static boolean hasScoreOrExpiry(long recordAddress) {
+        return (Memory.getByte(recordAddress) & HAS_SCORE_OR_EXPIRY) != 0;
     }
 
-    static long scoreOrExpiry(long record) {
-        return Memory.getLong(record + scoreOrExpiryOffset(Memory.getByte(record)));
+    static long scoreOrExpiry(long recordAddress) {
+        return Memory.getLong(recordAddress + scoreOrExpiryOffset(Memory.getByte(recordAddress)));
     }
 
     /// Changes the word of a record for which [#hasScoreOrExpiry(long)] is true.
-    static void setScoreOrExpiry(long record, long bits) {
-        Memory.putLong(record + scoreOrExpiryOffset(Memory.getByte(record)), bits);
+    static void setScoreOrExpiry(long recordAddress, long scoreBitsOrExpiryMs) {
+        Memory.putLong(recordAddress + scoreOrExpiryOffset(Memory.getByte(recordAddress)), scoreBitsOrExpiryMs);
     }
 
-    static int nameLength(long record) {
-        return readLength(record + 1, (Memory.getByte(record) >>> NAME_WIDTH_SHIFT) & 3);
+    static int nameLength(long recordAddress) {
+        return readLength(recordAddress + 1, (Memory.getByte(recordAddress) >>> NAME_WIDTH_SHIFT) & 3);
     }
 
     /// The length of the value; 0 if there is none.
-    static int valueLength(long record) {
-        int head = Memory.getByte(record);
-        if ((head & HAS_VALUE) == 0) {
+    static int valueLength(long recordAddress) {
+        int headerByte = Memory.getByte(recordAddress);
+        if ((headerByte & HAS_VALUE) == 0) {
             return 0;
         }
-        return readLength(record + 1 + (1 << ((head >>> NAME_WIDTH_SHIFT) & 3)), (head >>> VALUE_WIDTH_SHIFT) & 3);
+        return readLength(
+                recordAddress + 1 + (1 << ((headerByte >>> NAME_WIDTH_SHIFT) & 3)),
+                (headerByte >>> VALUE_WIDTH_SHIFT) & 3);
     }
 
-    static Slice name(long record, Slice view) {
-        return view.point(nameAddress(record), nameLength(record));
+    static Slice name(long recordAddress, Slice view) {
+        return view.point(nameAddress(recordAddress), nameLength(recordAddress));
     }
 
-    static Slice value(long record, Slice view) {
-        return view.point(valueAddress(record), valueLength(record));
+    static Slice value(long recordAddress, Slice view) {
+        return view.point(valueAddress(recordAddress), valueLength(recordAddress));
     }
 
-    static boolean nameEquals(long record, long address, int length) {
-        return nameLength(record) == length && Memory.equal(nameAddress(record), address, length);
+    static boolean nameEquals(long recordAddress, long address, int length) {
+        return nameLength(recordAddress) == length && Memory.equal(nameAddress(recordAddress), address, length);
     }
 
-    static long nameAddress(long record) {
-        int head = Memory.getByte(record);
-        return record + scoreOrExpiryOffset(head) + ((head & HAS_SCORE_OR_EXPIRY) != 0 ? 8 : 0);
+    static long nameAddress(long recordAddress) {
+        int headerByte = Memory.getByte(recordAddress);
+        return recordAddress + scoreOrExpiryOffset(headerByte) + ((headerByte & HAS_SCORE_OR_EXPIRY) != 0 ? 8 : 0);
     }
 
-    static long valueAddress(long record) {
-        return nameAddress(record) + nameLength(record);
+    static long valueAddress(long recordAddress) {
+        return nameAddress(recordAddress) + nameLength(recordAddress);
     }
 
-    private static int scoreOrExpiryOffset(int head) {
-        int offset = 1 + (1 << ((head >>> NAME_WIDTH_SHIFT) & 3));
-        return (head & HAS_VALUE) != 0 ? offset + (1 << ((head >>> VALUE_WIDTH_SHIFT) & 3)) : offset;
+    private static int scoreOrExpiryOffset(int headerByte) {
+        int offset = 1 + (1 << ((headerByte >>> NAME_WIDTH_SHIFT) & 3));
+        return (headerByte & HAS_VALUE) != 0 ? offset + (1 << ((headerByte >>> VALUE_WIDTH_SHIFT) & 3)) : offset;
     }
 
     private static int lengthWidthLog2(int length) {
@@ -116,19 +119,19 @@ final class MemberRecord {
         return length < 65536 ? 1 : 2;
     }
 
-    private static int readLength(long at, int widthLog2) {
+    private static int readLength(long lengthAddress, int widthLog2) {
         return switch (widthLog2) {
-            case 0 -> Memory.getByte(at) & 0xff;
-            case 1 -> Memory.getShort(at) & 0xffff;
-            default -> Memory.getInt(at);
+            case 0 -> Memory.getByte(lengthAddress) & 0xff;
+            case 1 -> Memory.getShort(lengthAddress) & 0xffff;
+            default -> Memory.getInt(lengthAddress);
         };
     }
 
-    private static void putLength(long at, int widthLog2, int length) {
+    private static void putLength(long lengthAddress, int widthLog2, int length) {
         switch (widthLog2) {
-            case 0 -> Memory.putByte(at, (byte) length);
-            case 1 -> Memory.putShort(at, (short) length);
-            default -> Memory.putInt(at, length);
+            case 0 -> Memory.putByte(lengthAddress, (byte) length);
+            case 1 -> Memory.putShort(lengthAddress, (short) length);
+            default -> Memory.putInt(lengthAddress, length);
         }
     }
 }

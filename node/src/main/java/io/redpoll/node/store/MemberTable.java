@@ -31,7 +31,7 @@ final class MemberTable {
     private static final int EMPTY_SEGMENTS_ALLOWED = 32;
 
     private final SlabCache cache;
-    private final SegmentedHashTable segments;
+    private final SegmentedHashTable segmentedTable;
     private final SegmentScan segmentScan = new SegmentScan();
     private final SplittableRandom random = new SplittableRandom();
     private long headerAddress;
@@ -40,10 +40,10 @@ final class MemberTable {
     private long foundSegment;
     private long foundCellAddress;
 
-    /// @param segments the result of [#newSegmentedTable(SlabCache)]; all tables of a thread may share it
-    MemberTable(SlabCache cache, SegmentedHashTable segments) {
+    /// @param segmentedTable the result of [#newSegmentedTable(SlabCache)]; all tables of a thread may share it
+    MemberTable(SlabCache cache, SegmentedHashTable segmentedTable) {
         this.cache = cache;
-        this.segments = segments;
+        this.segmentedTable = segmentedTable;
     }
 
     /// Creates the object that grows and shrinks member tables.
@@ -54,14 +54,14 @@ final class MemberTable {
     }
 
     /// Creates an empty table at an address with [#HEADER_BYTES] bytes.
-    MemberTable create(long header) {
-        Memory.putLong(header, 0);
-        Memory.putLong(header + COUNT_OFFSET, 0);
-        return open(header);
+    MemberTable create(long headerAddress) {
+        Memory.putLong(headerAddress, 0);
+        Memory.putLong(headerAddress + COUNT_OFFSET, 0);
+        return open(headerAddress);
     }
 
-    MemberTable open(long header) {
-        this.headerAddress = header;
+    MemberTable open(long headerAddress) {
+        this.headerAddress = headerAddress;
         return this;
     }
 
@@ -69,45 +69,45 @@ final class MemberTable {
         return count(headerAddress);
     }
 
-    static int count(long header) {
-        return Memory.getInt(header + COUNT_OFFSET);
+    static int count(long headerAddress) {
+        return Memory.getInt(headerAddress + COUNT_OFFSET);
     }
 
     /// The root of the segments.
-    static long root(long header) {
-        return Memory.getLong(header);
+    static long root(long headerAddress) {
+        return Memory.getLong(headerAddress);
     }
 
     /// The member's record, or 0.
     long find(Slice name) {
         long hash = name.hash();
-        long word = SegmentedHashTable.segmentAt(root(headerAddress), hash);
-        foundSegment = word;
-        if (word == 0) {
+        long segmentWord = SegmentedHashTable.segmentAt(root(headerAddress), hash);
+        foundSegment = segmentWord;
+        if (segmentWord == 0) {
             return 0;
         }
-        int buckets = Segment.bucketCount(word);
-        long tag = Segment.tagOfHash(word, hash);
-        long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.totalBucketBytes(buckets);
-        long bucket = first + (long) Segment.homeBucket(tag, buckets) * Segment.BUCKET_BYTES;
-        for (int left = buckets; left > 0; left--) {
+        int bucketCount = Segment.bucketCount(segmentWord);
+        long tag = Segment.tagOfHash(segmentWord, hash);
+        long firstBucketAddress = Segment.bucketAddress(segmentWord, 0);
+        long bucketsEndAddress = firstBucketAddress + Segment.totalBucketBytes(bucketCount);
+        long bucketAddress = firstBucketAddress + (long) Segment.homeBucket(tag, bucketCount) * Segment.BUCKET_BYTES;
+        for (int left = bucketCount; left > 0; left--) {
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
-                long entry = Memory.getLong(bucket + i);
-                long record = Segment.record(entry);
+                long entry = Memory.getLong(bucketAddress + i);
+                long recordAddress = Segment.record(entry);
                 if (Segment.tagOfEntry(entry) == tag
-                        && record != 0
-                        && MemberRecord.nameEquals(record, name.address(), name.length())) {
-                    foundCellAddress = bucket + i;
-                    return record;
+                        && recordAddress != 0
+                        && MemberRecord.nameEquals(recordAddress, name.address(), name.length())) {
+                    foundCellAddress = bucketAddress + i;
+                    return recordAddress;
                 }
             }
-            if (!Segment.isOverflowed(bucket)) {
+            if (!Segment.isOverflowed(bucketAddress)) {
                 return 0;
             }
-            bucket += Segment.BUCKET_BYTES;
-            if (bucket == end) {
-                bucket = first;
+            bucketAddress += Segment.BUCKET_BYTES;
+            if (bucketAddress == bucketsEndAddress) {
+                bucketAddress = firstBucketAddress;
             }
         }
         return 0;
@@ -115,48 +115,48 @@ final class MemberTable {
 
     /// Adds a record for a member that was not found. The caller must write its word and value.
     ///
-    /// @param parts the optional parts that the record has (word, value), see [MemberRecord]
-    long add(Slice name, int parts, int valueLength) {
-        long record = cache.allocate(MemberRecord.bytes(parts, name.length(), valueLength));
-        MemberRecord.writeHeaderAndName(record, parts, name, valueLength);
-        insert(name, record);
-        return record;
+    /// @param optionalParts the optional parts that the record has (word, value), see [MemberRecord]
+    long add(Slice name, int optionalParts, int valueLength) {
+        long recordAddress = cache.allocate(MemberRecord.bytes(optionalParts, name.length(), valueLength));
+        MemberRecord.writeHeaderAndName(recordAddress, optionalParts, name, valueLength);
+        insert(name, recordAddress);
+        return recordAddress;
     }
 
-    private void insert(Slice name, long record) {
-        foundSegment = segments.segmentWithRoom(root(headerAddress), name.hash(), 0);
-        Memory.putLong(headerAddress, segments.root());
-        Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, name.hash()), record);
+    private void insert(Slice name, long recordAddress) {
+        foundSegment = segmentedTable.segmentWithRoom(root(headerAddress), name.hash(), 0);
+        Memory.putLong(headerAddress, segmentedTable.updatedRoot());
+        Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, name.hash()), recordAddress);
         Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
         Memory.putInt(headerAddress + COUNT_OFFSET, count() + 1);
     }
 
     /// Replaces the found record by one with other parts and another length of the value. The caller must write the
     /// word and the value.
-    long replace(long record, Slice name, int parts, int valueLength) {
-        long before = MemberRecord.bytes(record);
-        long bytes = MemberRecord.bytes(parts, name.length(), valueLength);
-        long written = record;
-        if (SizeClass.forBytes(bytes) != SizeClass.forBytes(before)) {
-            written = cache.allocate(bytes);
-            Segment.setEntryRecord(foundCellAddress, written);
+    long replace(long recordAddress, Slice name, int optionalParts, int valueLength) {
+        long oldRecordBytes = MemberRecord.bytes(recordAddress);
+        long newRecordBytes = MemberRecord.bytes(optionalParts, name.length(), valueLength);
+        long newRecordAddress = recordAddress;
+        if (SizeClass.forBytes(newRecordBytes) != SizeClass.forBytes(oldRecordBytes)) {
+            newRecordAddress = cache.allocate(newRecordBytes);
+            Segment.setEntryRecord(foundCellAddress, newRecordAddress);
         }
-        MemberRecord.writeHeaderAndName(written, parts, name, valueLength);
-        if (written != record) {
-            cache.free(record, before);
+        MemberRecord.writeHeaderAndName(newRecordAddress, optionalParts, name, valueLength);
+        if (newRecordAddress != recordAddress) {
+            cache.free(recordAddress, oldRecordBytes);
         }
-        return written;
+        return newRecordAddress;
     }
 
     /// Replaces the found record by one with other parts and the same value. The caller must write the word.
-    long replaceKeepingValue(long record, Slice name, int parts) {
-        int valueLength = MemberRecord.valueLength(record);
-        long written = cache.allocate(MemberRecord.bytes(parts, name.length(), valueLength));
-        MemberRecord.writeHeaderAndName(written, parts, name, valueLength);
-        Memory.copy(MemberRecord.valueAddress(record), MemberRecord.valueAddress(written), valueLength);
-        Segment.setEntryRecord(foundCellAddress, written);
-        cache.free(record, MemberRecord.bytes(record));
-        return written;
+    long replaceKeepingValue(long recordAddress, Slice name, int optionalParts) {
+        int valueLength = MemberRecord.valueLength(recordAddress);
+        long newRecordAddress = cache.allocate(MemberRecord.bytes(optionalParts, name.length(), valueLength));
+        MemberRecord.writeHeaderAndName(newRecordAddress, optionalParts, name, valueLength);
+        Memory.copy(MemberRecord.valueAddress(recordAddress), MemberRecord.valueAddress(newRecordAddress), valueLength);
+        Segment.setEntryRecord(foundCellAddress, newRecordAddress);
+        cache.free(recordAddress, MemberRecord.bytes(recordAddress));
+        return newRecordAddress;
     }
 
     /// For a table with [FieldTimes]: updates the lower bounds with the expiry time of the member that was last found
@@ -179,13 +179,13 @@ final class MemberTable {
     /// Like [#removeFoundExpiringMember()], but each segment keeps its range of hashes. Call [#compactIfSparse()]
     /// after the last one.
     void removeFoundExpiredMember() {
-        unlink();
+        unlinkAndFreeFoundMember();
         FieldTimes.setExpiringFieldCount(headerAddress, FieldTimes.expiringFieldCount(headerAddress) - 1);
     }
 
     /// Removes the found member.
     void removeFoundMember() {
-        unlink();
+        unlinkAndFreeFoundMember();
         compactIfCountIsPowerOfTwo();
     }
 
@@ -198,24 +198,24 @@ final class MemberTable {
     /// Builds the table anew if most of its segments are empty, or if it has a large directory and needs none. Segments
     /// never merge, and the work of commands is estimated from the number of members.
     void compactIfSparse() {
-        long sparse = root(headerAddress);
-        if (!Directory.isDirectory(sparse) || count() > 1L << Directory.depth(sparse)) {
+        long oldRoot = root(headerAddress);
+        if (!Directory.isDirectory(oldRoot) || count() > 1L << Directory.depth(oldRoot)) {
             return;
         }
         if (count() > Segment.capacity(Segment.BUCKETS_MAX)
-                && segmentCount(sparse) <= EMPTY_SEGMENTS_ALLOWED + count() / 16) {
+                && segmentCount(oldRoot) <= EMPTY_SEGMENTS_ALLOWED + count() / 16) {
             return;
         }
         Memory.putLong(headerAddress, 0);
         Memory.putInt(headerAddress + COUNT_OFFSET, 0);
         var name = new Slice();
-        SegmentedHashTable.forEachRecord(sparse, record -> {
+        SegmentedHashTable.forEachRecord(oldRoot, record -> {
             insert(MemberRecord.name(record, name), record);
             if (FieldTimes.expiringFieldCount(headerAddress) > 0) {
                 Segment.setEarliestExpiryMs(foundSegment, FieldTimes.earliest(headerAddress));
             }
         });
-        SegmentedHashTable.free(cache, sparse);
+        SegmentedHashTable.free(cache, oldRoot);
     }
 
     private static int segmentCount(long root) {
@@ -224,18 +224,18 @@ final class MemberTable {
         return count[0];
     }
 
-    private void unlink() {
-        long record = Segment.record(Memory.getLong(foundCellAddress));
+    private void unlinkAndFreeFoundMember() {
+        long recordAddress = Segment.record(Memory.getLong(foundCellAddress));
         Segment.remove(foundSegment, foundCellAddress);
         Segment.setCount(foundSegment, Segment.count(foundSegment) - 1);
         Memory.putInt(headerAddress + COUNT_OFFSET, count() - 1);
-        cache.free(record, MemberRecord.bytes(record));
+        cache.free(recordAddress, MemberRecord.bytes(recordAddress));
         if (count() == 0) {
             SegmentedHashTable.free(cache, root(headerAddress));
             Memory.putLong(headerAddress, 0);
         } else {
-            foundSegment = segments.shrinkIfSparse(root(headerAddress), foundSegment);
-            Memory.putLong(headerAddress, segments.root());
+            foundSegment = segmentedTable.shrinkIfSparse(root(headerAddress), foundSegment);
+            Memory.putLong(headerAddress, segmentedTable.updatedRoot());
         }
     }
 
@@ -243,9 +243,9 @@ final class MemberTable {
     long randomRecord() {
         long root = root(headerAddress);
         for (int draw = 0; draw < RANDOM_DRAWS_MAX; draw++) {
-            long record = SegmentedHashTable.randomRecord(root, random);
-            if (record != 0) {
-                return record;
+            long recordAddress = SegmentedHashTable.randomRecord(root, random);
+            if (recordAddress != 0) {
+                return recordAddress;
             }
         }
         return randomRecordOfSparseTable(root);
@@ -253,17 +253,17 @@ final class MemberTable {
 
     /// Chooses a segment by its number of records, because most segments of a table that has shrunk are empty.
     private long randomRecordOfSparseTable(long root) {
-        long word = SegmentedHashTable.segmentAt(root, 0);
-        int left = random.nextInt(count());
-        while (left >= Segment.count(word)) {
-            left -= Segment.count(word);
-            word = SegmentedHashTable.segmentAt(root, Segment.endPosition(word));
+        long segmentWord = SegmentedHashTable.segmentAt(root, 0);
+        int recordsToSkip = random.nextInt(count());
+        while (recordsToSkip >= Segment.count(segmentWord)) {
+            recordsToSkip -= Segment.count(segmentWord);
+            segmentWord = SegmentedHashTable.segmentAt(root, Segment.endPosition(segmentWord));
         }
-        long record = 0;
-        while (record == 0) {
-            record = SegmentedHashTable.randomRecord(word, random);
+        long recordAddress = 0;
+        while (recordAddress == 0) {
+            recordAddress = SegmentedHashTable.randomRecord(segmentWord, random);
         }
-        return record;
+        return recordAddress;
     }
 
     /// Passes about `count` records to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
@@ -277,48 +277,48 @@ final class MemberTable {
 
     /// Completes a deep copy: after the bytes of a header were copied, duplicates the table and the members that
     /// it points to.
-    static void copy(SlabCache cache, long header) {
-        long root = root(header);
+    static void copy(SlabCache cache, long headerAddress) {
+        long root = root(headerAddress);
         var table = new MemberTable(cache, newSegmentedTable(cache));
         var name = new Slice();
-        table.create(header);
+        table.create(headerAddress);
         SegmentedHashTable.forEachRecord(root, record -> {
-            long copy = cache.allocate(MemberRecord.bytes(record));
-            Memory.copy(record, copy, MemberRecord.bytes(record));
-            table.insert(MemberRecord.name(copy, name), copy);
+            long copyAddress = cache.allocate(MemberRecord.bytes(record));
+            Memory.copy(record, copyAddress, MemberRecord.bytes(record));
+            table.insert(MemberRecord.name(copyAddress, name), copyAddress);
         });
     }
 
-    /// The memory of a table and its members. Only the first `samples` members are measured.
-    static long estimateBytes(long header, long samples) {
-        long root = root(header);
-        long table = Directory.isDirectory(root) ? Directory.blockBytes(root) : 0;
-        long members = 0;
-        long sampled = 0;
+    /// The memory of a table and its members. Only the first `sampleCountMax` members are measured.
+    static long estimateBytes(long headerAddress, long sampleCountMax) {
+        long root = root(headerAddress);
+        long tableBytes = Directory.isDirectory(root) ? Directory.blockBytes(root) : 0;
+        long sampledMemberBytes = 0;
+        long sampledCount = 0;
         long position = 0;
         do {
-            long segment = root == 0 ? 0 : SegmentedHashTable.segmentAt(root, position);
-            if (segment == 0) {
+            long segmentWord = root == 0 ? 0 : SegmentedHashTable.segmentAt(root, position);
+            if (segmentWord == 0) {
                 break;
             }
-            long cell = Segment.bucketAddress(segment, 0);
-            long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
-            table += end - cell;
-            for (; cell < end && sampled < samples; cell += 8) {
-                long record = Segment.record(Memory.getLong(cell));
-                if (record != 0) {
-                    members += SizeClass.roundUpToBlockBytes(MemberRecord.bytes(record));
-                    sampled++;
+            long cellAddress = Segment.bucketAddress(segmentWord, 0);
+            long cellsEndAddress = cellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+            tableBytes += cellsEndAddress - cellAddress;
+            for (; cellAddress < cellsEndAddress && sampledCount < sampleCountMax; cellAddress += 8) {
+                long recordAddress = Segment.record(Memory.getLong(cellAddress));
+                if (recordAddress != 0) {
+                    sampledMemberBytes += SizeClass.roundUpToBlockBytes(MemberRecord.bytes(recordAddress));
+                    sampledCount++;
                 }
             }
-            position = Segment.endPosition(segment);
+            position = Segment.endPosition(segmentWord);
         } while (position != 0);
-        return table + SizeEstimate.extrapolateBytes(members, sampled, count(header));
+        return tableBytes + SizeEstimate.extrapolateBytes(sampledMemberBytes, sampledCount, count(headerAddress));
     }
 
     /// Frees a table with all its members.
-    static void free(SlabCache cache, long header) {
-        long root = root(header);
+    static void free(SlabCache cache, long headerAddress) {
+        long root = root(headerAddress);
         SegmentedHashTable.forEachRecord(root, record -> cache.free(record, MemberRecord.bytes(record)));
         SegmentedHashTable.free(cache, root);
     }

@@ -18,45 +18,46 @@ final class MemberTree extends CountedTree {
     /// Converts a score to a key: as unsigned numbers, keys have the same order as scores, and 0.0 and −0.0 have the
     /// same key.
     static long sortKeyOf(double score) {
-        long bits = Double.doubleToRawLongBits(score == 0 ? 0.0 : score);
-        return bits ^ ((bits >> 63) | Long.MIN_VALUE);
+        long scoreBits = Double.doubleToRawLongBits(score == 0 ? 0.0 : score);
+        return scoreBits ^ ((scoreBits >> 63) | Long.MIN_VALUE);
     }
 
-    static double score(long record) {
-        return Double.longBitsToDouble(MemberRecord.scoreOrExpiry(record));
+    static double score(long recordAddress) {
+        return Double.longBitsToDouble(MemberRecord.scoreOrExpiry(recordAddress));
     }
 
-    static void setScore(long record, double score) {
-        MemberRecord.setScoreOrExpiry(record, Double.doubleToRawLongBits(score));
+    static void setScore(long recordAddress, double score) {
+        MemberRecord.setScoreOrExpiry(recordAddress, Double.doubleToRawLongBits(score));
     }
 
-    long insert(long root, long record) {
-        return insert(root, sortKeyOf(score(record)), 0, record);
+    long insert(long root, long recordAddress) {
+        return insert(root, sortKeyOf(score(recordAddress)), 0, recordAddress);
     }
 
-    long remove(long root, long record) {
-        return remove(root, sortKeyOf(score(record)), 0, record);
+    long remove(long root, long recordAddress) {
+        return remove(root, sortKeyOf(score(recordAddress)), 0, recordAddress);
     }
 
-    long rank(long root, long record) {
-        return rank(root, sortKeyOf(score(record)), 0, record);
+    long rank(long root, long recordAddress) {
+        return rank(root, sortKeyOf(score(recordAddress)), 0, recordAddress);
     }
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
     long countNamesBelow(long root, Slice name, boolean orEqual, TreeCursor cursor) {
         seekFirst(root, cursor);
-        long key = cursor.keyHigh();
+        long sortKey = cursor.keyHigh();
         soughtName.point(name);
-        long rank = rank(root, key, 0, NO_ITEM);
-        return orEqual && find(root, key, 0, NO_ITEM, cursor) ? rank + 1 : rank;
+        long rank = rank(root, sortKey, 0, NO_ITEM);
+        return orEqual && find(root, sortKey, 0, NO_ITEM, cursor) ? rank + 1 : rank;
     }
 
     @Override
-    protected int compareItems(long record, long sought) {
-        long address = MemberRecord.nameAddress(record);
-        int length = MemberRecord.nameLength(record);
-        return sought == NO_ITEM
+    protected int compareItems(long recordAddress, long soughtRecord) {
+        long address = MemberRecord.nameAddress(recordAddress);
+        int length = MemberRecord.nameLength(recordAddress);
+        return soughtRecord == NO_ITEM
                 ? Memory.compare(address, length, soughtName.address(), soughtName.length())
-                : Memory.compare(address, length, MemberRecord.nameAddress(sought), MemberRecord.nameLength(sought));
+                : Memory.compare(
+                        address, length, MemberRecord.nameAddress(soughtRecord), MemberRecord.nameLength(soughtRecord));
     }
 }

@@ -23,8 +23,8 @@ final class MemoryUsage {
 
     /// Whether memory use exceeds a limit if the slab has `slabBytes` in use. Memory that is being freed in the
     /// background counts as free.
-    boolean isAbove(long limit, long slabBytes) {
-        long excess = slabBytes + EMPTY_KEYSPACE_BYTES - limit;
-        return excess > 0 && excess > reclaimer.pendingBytes();
+    boolean isAbove(long limitBytes, long slabBytes) {
+        long excessBytes = slabBytes + EMPTY_KEYSPACE_BYTES - limitBytes;
+        return excessBytes > 0 && excessBytes > reclaimer.pendingBytes();
     }
 }

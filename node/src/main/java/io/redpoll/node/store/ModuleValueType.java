@@ -6,45 +6,47 @@ import io.redpoll.node.module.ModuleType;
 import io.redpoll.platform.bytes.Memory;
 
 /// The values of a [ModuleType]. The record holds the address of the value's root.
-record ModuleValueType(ModuleType module) implements ValueType {
+record ModuleValueType(ModuleType moduleType) implements ValueType {
     @Override
     public String name() {
-        return module.name();
+        return moduleType.name();
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         return "raw";
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
-        return estimateBlocks(encoding, value);
+    public long estimateElements(int encoding, long valueAddress) {
+        return estimateBlocks(encoding, valueAddress);
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
-        return module.allocatedBlockCount(Memory.getLong(value));
+    public long estimateBlocks(int encoding, long valueAddress) {
+        return moduleType.allocatedBlockCount(Memory.getLong(valueAddress));
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
-        return module.memoryBytes(Memory.getLong(value));
+    public long externalBytes(int encoding, long valueAddress, long sampleCountMax) {
+        return moduleType.memoryBytes(Memory.getLong(valueAddress));
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {
-        module.free(cache, Memory.getLong(value));
+    public void free(SlabCache cache, int encoding, long valueAddress) {
+        moduleType.free(cache, Memory.getLong(valueAddress));
     }
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
-        Memory.putLong(value, module.copy(cache, Memory.getLong(value)));
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {
+        Memory.putLong(valueAddress, moduleType.copy(cache, Memory.getLong(valueAddress)));
     }
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
-        Memory.putLong(value, module.moveBlocks(mover.blockMover()::moveIfEvacuating, Memory.getLong(value)));
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
+        Memory.putLong(
+                valueAddress,
+                moduleType.moveBlocks(mover.blockMover()::moveIfEvacuating, Memory.getLong(valueAddress)));
         return 0;
     }
 }

@@ -29,8 +29,8 @@ public final class ModuleValues {
 
     /// Like [#read], but a key of another type counts as missing.
     public long readIfTypeMatches(Slice key, ModuleType type) {
-        long record = access.read(key);
-        return record != 0 && KeyRecord.type(record) == type.typeCode() ? root(record) : 0;
+        long recordAddress = access.read(key);
+        return recordAddress != 0 && KeyRecord.type(recordAddress) == type.typeCode() ? root(recordAddress) : 0;
     }
 
     /// The value of a key, which may then be changed in place. Afterwards, [#reportChange] reports the change.
@@ -45,9 +45,9 @@ public final class ModuleValues {
     public void createKey(Slice key, ModuleType type, long root) {
         var table = access.table();
         table.find(key);
-        long record =
+        long recordAddress =
                 table.createRecord(key, Encoding.kind(type.typeCode(), Encoding.MODULE), Long.BYTES, Strings.NO_EXPIRY);
-        Memory.putLong(KeyRecord.valueAddress(record), root);
+        Memory.putLong(KeyRecord.valueAddress(recordAddress), root);
     }
 
     /// Stores the new root of a value, after [#findForWrite] or [#createKey].
@@ -60,7 +60,7 @@ public final class ModuleValues {
         access.reportChange(key, event);
     }
 
-    private static long root(long record) {
-        return record == 0 ? 0 : Memory.getLong(KeyRecord.valueAddress(record));
+    private static long root(long recordAddress) {
+        return recordAddress == 0 ? 0 : Memory.getLong(KeyRecord.valueAddress(recordAddress));
     }
 }

@@ -17,53 +17,53 @@ final class Prefetcher {
     private static final int DEPTH_SHIFT = 48;
 
     private final Slab slab;
-    private long[] buckets = new long[64];
+    private long[] bucketAddresses = new long[64];
 
     /// Uses the loaded values, so that the compiler does not remove the loads.
     @SuppressWarnings("UnusedVariable")
-    private long blackhole;
+    private long sumToKeepLoadsAlive;
 
     Prefetcher(Slab slab) {
         this.slab = slab;
     }
 
     void prefetch(Database database, Slice[] keys, int count) {
-        if (count > buckets.length) {
-            buckets = Arrays.copyOf(buckets, count);
+        if (count > bucketAddresses.length) {
+            bucketAddresses = Arrays.copyOf(bucketAddresses, count);
         }
-        var words = database.tableRoots;
+        var tableRoots = database.tableRootsBySlot;
         for (int i = 0; i < count; i++) {
             keys[i].hash();
-            buckets[i] = words.get(keys[i].slot());
+            bucketAddresses[i] = tableRoots.get(keys[i].slot());
         }
-        long loaded = 0;
+        long loadedSum = 0;
         for (int i = 0; i < count; i++) {
-            long word = buckets[i];
+            long word = bucketAddresses[i];
             if (Directory.isDirectory(word)) {
                 word = segmentInDirectory(word, keys[i].hash());
             }
             if (word != 0) {
-                long bucket = homeBucketAddress(word, keys[i].hash());
-                if (slab.isSafeToRead(bucket)) {
-                    loaded += Memory.getLongUnchecked(bucket);
-                    buckets[i] = bucket | ((long) Segment.depth(word) << DEPTH_SHIFT);
+                long bucketAddress = homeBucketAddress(word, keys[i].hash());
+                if (slab.isSafeToRead(bucketAddress)) {
+                    loadedSum += Memory.getLongUnchecked(bucketAddress);
+                    bucketAddresses[i] = bucketAddress | ((long) Segment.depth(word) << DEPTH_SHIFT);
                     continue;
                 }
             }
-            buckets[i] = 0;
+            bucketAddresses[i] = 0;
         }
         for (int i = 0; i < count; i++) {
-            if (buckets[i] != 0) {
-                loaded += prefetchRecord(buckets[i], keys[i].hash());
+            if (bucketAddresses[i] != 0) {
+                loadedSum += prefetchRecord(bucketAddresses[i], keys[i].hash());
             }
         }
-        blackhole += loaded;
+        sumToKeepLoadsAlive += loadedSum;
     }
 
     /// Finds the segment in a directory, whose memory may have been reused since its word was read.
-    private long segmentInDirectory(long directory, long hash) {
-        long cell = Directory.entryAddress(directory, hash);
-        return slab.isSafeToRead(cell) ? Memory.getLongUnchecked(cell) : 0;
+    private long segmentInDirectory(long directoryWord, long hash) {
+        long cellAddress = Directory.entryAddress(directoryWord, hash);
+        return slab.isSafeToRead(cellAddress) ? Memory.getLongUnchecked(cellAddress) : 0;
     }
 
     private static long homeBucketAddress(long word, long hash) {
@@ -73,16 +73,16 @@ final class Prefetcher {
 
     /// Prefetches the record that the bucket most probably has for the key.
     private long prefetchRecord(long bucketAndDepth, long hash) {
-        long bucket = bucketAndDepth & Segment.ADDRESS_MASK;
+        long bucketAddress = bucketAndDepth & Segment.ADDRESS_MASK;
         long tag = (hash << (bucketAndDepth >>> DEPTH_SHIFT)) >>> DEPTH_SHIFT;
         for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
-            long entry = Memory.getLongUnchecked(bucket + i);
+            long entry = Memory.getLongUnchecked(bucketAddress + i);
             if (Segment.tagOfEntry(entry) == tag) {
-                long record = Segment.record(entry);
+                long recordAddress = Segment.record(entry);
                 // Check the address, because the bucket's memory may have been reused. Load twice, because even a small
                 // record may span two cache lines.
-                return slab.isSafeToRead(record)
-                        ? Memory.getLongUnchecked(record) + Memory.getLongUnchecked(record + 32)
+                return slab.isSafeToRead(recordAddress)
+                        ? Memory.getLongUnchecked(recordAddress) + Memory.getLongUnchecked(recordAddress + 32)
                         : 0;
             }
         }

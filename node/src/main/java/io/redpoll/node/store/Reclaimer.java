@@ -47,7 +47,7 @@ final class Reclaimer {
             });
 
     /// The thread's memory cache. Several threads use it, one after the other.
-    private @Nullable SlabCache cache;
+    private @Nullable SlabCache backgroundSlabCache;
 
     Reclaimer(Slab slab) {
         this.slab = slab;
@@ -83,12 +83,12 @@ final class Reclaimer {
     /// Frees all keys of a database.
     ///
     /// @param tableRoots the tables of its non-empty slots, which nothing else refers to any more
-    /// @param keys the number of keys
-    /// @param bytes about how many bytes the keys use
-    void freeTablesInBackground(long[] tableRoots, long keys, long bytes) {
-        long bytesOfSlot = bytes / tableRoots.length;
+    /// @param keyCount the number of keys
+    /// @param totalBytes about how many bytes the keys use
+    void freeTablesInBackground(long[] tableRoots, long keyCount, long totalBytes) {
+        long bytesOfSlot = totalBytes / tableRoots.length;
         pendingBytes.addAndGet(bytesOfSlot * tableRoots.length);
-        submitOrRunInline(keys, HEAP_BYTES_PER_TASK + (long) Long.BYTES * tableRoots.length, cache -> {
+        submitOrRunInline(keyCount, HEAP_BYTES_PER_TASK + (long) Long.BYTES * tableRoots.length, cache -> {
             for (long word : tableRoots) {
                 freeSlot(cache, word);
                 pendingBytes.addAndGet(-bytesOfSlot);
@@ -107,69 +107,70 @@ final class Reclaimer {
 
     /// Frees the data that a record's value refers to; the value is invalid afterwards. The record itself stays. Only
     /// large values are freed in the background.
-    void freeValue(SlabCache callerCache, long record) {
-        int kind = KeyRecord.kind(record);
+    void freeValue(SlabCache callerCache, long recordAddress) {
+        int kind = KeyRecord.kind(recordAddress);
         if (!ExternalValues.isExternal(kind)) {
             return;
         }
-        long value = KeyRecord.valueAddress(record);
-        if (ExternalValues.isTooLargeForOneStep(kind, value)) {
-            freeValueInBackground(callerCache, kind, value, KeyRecord.valueLength(record));
+        long valueAddress = KeyRecord.valueAddress(recordAddress);
+        if (ExternalValues.isTooLargeForOneStep(kind, valueAddress)) {
+            freeValueInBackground(callerCache, kind, valueAddress, KeyRecord.valueLength(recordAddress));
         } else {
-            ExternalValues.free(callerCache, kind, value);
+            ExternalValues.free(callerCache, kind, valueAddress);
         }
     }
 
     /// Frees a value in the background.
     ///
-    /// @param value address of a value that nothing else refers to any more; its bytes are read before this returns
-    private void freeValueInBackground(SlabCache callerCache, int kind, long value, int valueLength) {
-        long copy = callerCache.allocate(valueLength);
-        Memory.copy(value, copy, valueLength);
-        long bytes = ExternalValues.externalBytes(kind, copy, SIZE_SAMPLE_COUNT);
+    /// @param valueAddress address of a value that nothing else refers to any more; its bytes are read before this
+    ///     returns
+    private void freeValueInBackground(SlabCache callerCache, int kind, long valueAddress, int valueLength) {
+        long copyAddress = callerCache.allocate(valueLength);
+        Memory.copy(valueAddress, copyAddress, valueLength);
+        long bytes = ExternalValues.externalBytes(kind, copyAddress, SIZE_SAMPLE_COUNT);
         pendingBytes.addAndGet(bytes);
         submitOrRunInline(1, HEAP_BYTES_PER_TASK, workerCache -> {
-            ExternalValues.free(workerCache, kind, copy);
-            workerCache.free(copy, valueLength);
+            ExternalValues.free(workerCache, kind, copyAddress);
+            workerCache.free(copyAddress, valueLength);
             pendingBytes.addAndGet(-bytes);
         });
     }
 
-    private void submitOrRunInline(long values, long heapBytes, Consumer<SlabCache> work) {
+    private void submitOrRunInline(long valueCount, long heapBytes, Consumer<SlabCache> work) {
         if (queueHeapAccount.tryCharge(heapBytes)) {
-            runInBackground(values, work.andThen(_ -> queueHeapAccount.release(heapBytes)));
+            runInBackground(valueCount, work.andThen(_ -> queueHeapAccount.release(heapBytes)));
             return;
         }
-        var temporary = slab.openThreadCache();
-        work.accept(temporary);
-        temporary.close();
-        freedValueCount.addAndGet(values);
+        var temporaryCache = slab.openThreadCache();
+        work.accept(temporaryCache);
+        temporaryCache.close();
+        freedValueCount.addAndGet(valueCount);
     }
 
-    /// @param values the number of values that the work frees; at least 1
-    void runInBackground(long values, Consumer<SlabCache> work) {
-        pendingValueCount.addAndGet(values);
+    /// @param valueCount the number of values that the work frees; at least 1
+    void runInBackground(long valueCount, Consumer<SlabCache> work) {
+        pendingValueCount.addAndGet(valueCount);
         executor.execute(() -> {
             try {
                 var workerCache = cache();
                 work.accept(workerCache);
-                freedValueCount.addAndGet(values);
+                freedValueCount.addAndGet(valueCount);
                 if (executor.getQueue().isEmpty()) {
                     workerCache.releaseCachedBlocks();
                 }
             } finally {
-                pendingValueCount.addAndGet(-values);
+                pendingValueCount.addAndGet(-valueCount);
             }
         });
     }
 
     private SlabCache cache() {
-        var known = cache;
-        if (known == null) {
-            known = slab.openThreadCache();
-            cache = known;
+        var existingCache = backgroundSlabCache;
+        if (existingCache == null) {
+            existingCache = slab.openThreadCache();
+            backgroundSlabCache = existingCache;
         }
-        return known;
+        return existingCache;
     }
 
     /// Waits until everything is freed that was queued before this call.
@@ -183,9 +184,9 @@ final class Reclaimer {
     void close() {
         awaitQueuedWork();
         executor.shutdown();
-        var known = cache;
-        if (known != null) {
-            known.close();
+        var existingCache = backgroundSlabCache;
+        if (existingCache != null) {
+            existingCache.close();
         }
     }
 }

@@ -25,7 +25,7 @@ public abstract class RecordAccess {
     private final SlabCache cache;
     private final KeyTable table;
     private final KeyspaceConfig config;
-    private final Slice removedKey = new Slice();
+    private final Slice removedKeyView = new Slice();
 
     private KeyChangeListener listener = KeyChangeListener.NO_OP;
     private boolean reportsChanges;
@@ -36,13 +36,13 @@ public abstract class RecordAccess {
     private boolean readsRemoveExpiredKeys;
     private boolean holdsAllLocks;
     private long nowMs;
-    private int usageMark;
+    private int currentUsageMark;
     private boolean isLfuPolicy;
     private EncodingConfig encodingLimits;
     private int changeCount;
     private long changesOfEarlierCommands;
-    private int hits;
-    private int misses;
+    private int keyspaceHits;
+    private int keyspaceMisses;
 
     RecordAccess(Databases databases, KeyspaceConfig config, Clock clock, Reclaimer reclaimer, SlabCache cache) {
         this.databases = databases;
@@ -60,20 +60,21 @@ public abstract class RecordAccess {
     public void beginCommand(int database, long nowMs) {
         changesOfEarlierCommands += changeCount;
         changeCount = 0;
-        hits = 0;
-        misses = 0;
+        keyspaceHits = 0;
+        keyspaceMisses = 0;
         isReplacingKey = false;
         isImporting = false;
         if (database != table.database().number) {
             table.selectDatabase(databases.getOrCreate(database));
         }
         encodingLimits = config.encodingLimits();
-        boolean policyCounts = config.policy().tracksFrequency();
-        if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ANY_EXPIRY || policyCounts != isLfuPolicy) {
+        boolean tracksFrequency = config.policy().tracksFrequency();
+        if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ANY_EXPIRY || tracksFrequency != isLfuPolicy) {
             this.nowMs = nowMs;
-            long time = nowMs == ExpiryTime.BEFORE_ANY_EXPIRY ? clock.nowMs() : nowMs;
-            isLfuPolicy = policyCounts;
-            usageMark = isLfuPolicy ? Frequency.initialLfuValue(time) : KeyRecord.usageMarkAt(time);
+            long usageTimeMs = nowMs == ExpiryTime.BEFORE_ANY_EXPIRY ? clock.nowMs() : nowMs;
+            isLfuPolicy = tracksFrequency;
+            currentUsageMark =
+                    isLfuPolicy ? Frequency.initialLfuValue(usageTimeMs) : KeyRecord.usageMarkAt(usageTimeMs);
         }
     }
 
@@ -101,8 +102,8 @@ public abstract class RecordAccess {
 
     /// Whether `maxmemory` allows a value of this size.
     public boolean fitsMaxmemory(long bytes) {
-        long limit = config.maxmemoryBytes();
-        return limit == 0 || bytes <= limit;
+        long maxmemoryBytes = config.maxmemoryBytes();
+        return maxmemoryBytes == 0 || bytes <= maxmemoryBytes;
     }
 
     public int database() {
@@ -131,18 +132,18 @@ public abstract class RecordAccess {
 
     /// How many of the command's reads found a key.
     public int hits() {
-        return hits;
+        return keyspaceHits;
     }
 
     /// How many of the command's reads did not find their key.
     public int misses() {
-        return misses;
+        return keyspaceMisses;
     }
 
     /// Sets whether the caller has locked all slots; initially false. If true, methods that normally take locks
     /// themselves do not.
-    public void setHoldsAllLocks(boolean all) {
-        this.holdsAllLocks = all;
+    public void setHoldsAllLocks(boolean holdsAll) {
+        this.holdsAllLocks = holdsAll;
     }
 
     boolean holdsAllLocks() {
@@ -156,25 +157,25 @@ public abstract class RecordAccess {
 
     /// Sets whether [KeyChangeListener#onChanged(int, Slice, Event)] and
     /// [KeyChangeListener#onAdditionalEvent(int, Slice, Event)] are called; initially false.
-    public void setReportsChanges(boolean on) {
-        this.reportsChanges = on;
+    public void setReportsChanges(boolean isEnabled) {
+        this.reportsChanges = isEnabled;
     }
 
     /// Sets whether the command is a read, so that a missing key is reported as [Event#KEYMISS]; initially false.
-    public void setReadCommand(boolean on) {
-        this.isReadCommand = on;
+    public void setReadCommand(boolean isRead) {
+        this.isReadCommand = isRead;
     }
 
     /// Sets whether a read removes an expired key; initially false. If false, and always in import mode, the key is
     /// only hidden. Must be false while iterating over a slot.
-    public void setReadsRemoveExpiredKeys(boolean on) {
-        this.readsRemoveExpiredKeys = on && !config.isImportMode();
+    public void setReadsRemoveExpiredKeys(boolean isEnabled) {
+        this.readsRemoveExpiredKeys = isEnabled && !config.isImportMode();
     }
 
     /// Sets whether the command marks its keys as used; initially true, and false for CLIENT NO-TOUCH. Call it after
     /// [#setReadCommand(boolean)], because some eviction policies count only writes.
-    public void setMarksKeysUsed(boolean on) {
-        this.marksKeysUsed = on && !(isReadCommand && config.policy().tracksOnlyModifications());
+    public void setMarksKeysUsed(boolean isEnabled) {
+        this.marksKeysUsed = isEnabled && !(isReadCommand && config.policy().tracksOnlyModifications());
     }
 
     /// The thread's memory cache, from which values get their blocks.
@@ -188,15 +189,18 @@ public abstract class RecordAccess {
 
     /// The usage mark for a new record: the current time or, with an LFU policy, the initial counter.
     int usageMark() {
-        return usageMark;
+        return currentUsageMark;
     }
 
     /// A record's usage mark after one more use: the current time or, with an LFU policy, the updated counter.
-    int usageMarkAfterUse(long record) {
+    int usageMarkAfterUse(long recordAddress) {
         return isLfuPolicy
                 ? Frequency.lfuValueAfterAccess(
-                        KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes(), config.lfuLogFactor())
-                : usageMark;
+                        KeyRecord.usageMark(recordAddress),
+                        currentUsageMark,
+                        config.lfuDecayMinutes(),
+                        config.lfuLogFactor())
+                : currentUsageMark;
     }
 
     boolean isLfuPolicy() {
@@ -204,42 +208,42 @@ public abstract class RecordAccess {
     }
 
     /// How often a record is used, from 0 to 255. Valid only with an LFU policy.
-    int lfuCounter(long record) {
-        return Frequency.decayedCount(KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes());
+    int lfuCounter(long recordAddress) {
+        return Frequency.decayedCount(KeyRecord.usageMark(recordAddress), currentUsageMark, config.lfuDecayMinutes());
     }
 
     /// The record of a key that has not expired, for a read; 0 if there is none.
     long read(Slice key) {
-        long record = table.find(key);
-        if (record == 0 || expireIfDue(record)) {
+        long recordAddress = table.find(key);
+        if (recordAddress == 0 || expireIfDue(recordAddress)) {
             countMiss(key);
             return 0;
         }
-        hits++;
+        keyspaceHits++;
         if (marksKeysUsed) {
-            KeyRecord.setUsageMark(record, usageMarkAfterUse(record));
+            KeyRecord.setUsageMark(recordAddress, usageMarkAfterUse(recordAddress));
         }
-        return record;
+        return recordAddress;
     }
 
     /// Whether the record that was just found has expired. If so, also removes it if
     /// [#setReadsRemoveExpiredKeys(boolean)] is on. A read leaves it to the background if a snapshot would have to
     /// copy more than a small value first.
-    private boolean expireIfDue(long record) {
-        if (!KeyRecord.isExpired(record, nowMs)) {
+    private boolean expireIfDue(long recordAddress) {
+        if (!KeyRecord.isExpired(recordAddress, nowMs)) {
             return false;
         }
         boolean mayRemove = isReadCommand
                 ? mayReadChangeData() && table.estimateSnapshotWork() <= SNAPSHOT_WORK_PER_READ_MAX
                 : readsRemoveExpiredKeys;
-        if (mayRemove && hasRoomToRemove(record)) {
-            reportAndRemove(record, Removal.EXPIRED);
+        if (mayRemove && hasRoomToRemove(recordAddress)) {
+            reportAndRemove(recordAddress, Removal.EXPIRED);
         }
         return true;
     }
 
     private void countMiss(Slice key) {
-        misses++;
+        keyspaceMisses++;
         if (isReadCommand) {
             reportEvent(key, Event.KEYMISS);
         }
@@ -247,13 +251,13 @@ public abstract class RecordAccess {
 
     /// The record of a key that has not expired, without marking the key as used; 0 if there is none.
     long readWithoutTouch(Slice key) {
-        long record = table.find(key);
-        if (record == 0 || expireIfDue(record)) {
+        long recordAddress = table.find(key);
+        if (recordAddress == 0 || expireIfDue(recordAddress)) {
             countMiss(key);
             return 0;
         }
-        hits++;
-        return record;
+        keyspaceHits++;
+        return recordAddress;
     }
 
     /// Like [#read(Slice)], for a key that must have this type.
@@ -272,19 +276,19 @@ public abstract class RecordAccess {
     /// The record of a key that will be changed, replaced or removed; 0 if there is none. Marks the key as used. An
     /// expired one is removed first.
     long findForWrite(Slice key) {
-        long record = table.find(key);
-        if (record == 0) {
+        long recordAddress = table.find(key);
+        if (recordAddress == 0) {
             return 0;
         }
-        if (KeyRecord.isExpired(record, nowMs)) {
-            reportAndRemove(record, Removal.EXPIRED);
+        if (KeyRecord.isExpired(recordAddress, nowMs)) {
+            reportAndRemove(recordAddress, Removal.EXPIRED);
             table.find(key);
             return 0;
         }
         if (marksKeysUsed) {
-            KeyRecord.setUsageMark(record, usageMarkAfterUse(record));
+            KeyRecord.setUsageMark(recordAddress, usageMarkAfterUse(recordAddress));
         }
-        return record;
+        return recordAddress;
     }
 
     /// Like [#findForWrite(Slice)], for a key that must have this type, and whose value may then be changed in
@@ -292,24 +296,24 @@ public abstract class RecordAccess {
     ///
     /// @throws WrongTypeException if it has another one
     long findForWrite(Slice key, int type) {
-        long record = requireType(findForWrite(key), type);
-        if (record != 0) {
+        long recordAddress = requireType(findForWrite(key), type);
+        if (recordAddress != 0) {
             table.copyToSnapshotBeforeChange();
         }
-        return record;
+        return recordAddress;
     }
 
-    private static long requireType(long record, int type) {
-        if (record != 0 && KeyRecord.type(record) != type) {
+    private static long requireType(long recordAddress, int type) {
+        if (recordAddress != 0 && KeyRecord.type(recordAddress) != type) {
             throw WrongTypeException.INSTANCE;
         }
-        return record;
+        return recordAddress;
     }
 
     /// Whether the process has room to journal the removal of a key. Clients cannot create a name that is too long for
     /// that, but masters and files can.
-    static boolean hasRoomToRemove(long record) {
-        return hasRoomToJournalNames(KeyRecord.keyLength(record));
+    static boolean hasRoomToRemove(long recordAddress) {
+        return hasRoomToJournalNames(KeyRecord.keyLength(recordAddress));
     }
 
     /// Whether the process has room for the record of a removal with names of this length, and for the journal's copy.
@@ -318,9 +322,9 @@ public abstract class RecordAccess {
     }
 
     /// Reports the removal of the found record, then removes it.
-    void reportAndRemove(long record, Removal reason) {
+    void reportAndRemove(long recordAddress, Removal reason) {
         changesOfEarlierCommands++;
-        listener.beforeRemoval(table.database().number, KeyRecord.key(record, removedKey), reason);
+        listener.beforeRemoval(table.database().number, KeyRecord.key(recordAddress, removedKeyView), reason);
         table.removeFoundRecord();
     }
 
@@ -340,9 +344,9 @@ public abstract class RecordAccess {
     }
 
     /// Notifies the listener that a string is about to be copied, which may be slow. Call it before anything changes.
-    void beforeStringCopy(long record) {
-        if (KeyRecord.isString(record)) {
-            listener.beforeStringCopy(KeyRecord.valueLength(record));
+    void beforeStringCopy(long recordAddress) {
+        if (KeyRecord.isString(recordAddress)) {
+            listener.beforeStringCopy(KeyRecord.valueLength(recordAddress));
         }
     }
 
@@ -352,8 +356,8 @@ public abstract class RecordAccess {
     }
 
     /// See [KeyChangeListener#beforeResultGrows(long, long)].
-    void beforeResultGrows(long bytes, long laterBytes) {
-        listener.beforeResultGrows(bytes, laterBytes);
+    void beforeResultGrows(long bytes, long bytesNeededToFinish) {
+        listener.beforeResultGrows(bytes, bytesNeededToFinish);
     }
 
     /// Whether a read may now remove an expired key, or cache a result: see [#setReadsRemoveExpiredKeys(boolean)].
@@ -416,10 +420,10 @@ public abstract class RecordAccess {
 
     /// Reports that the found record will get another value. Called by the method that changes the value. For a new
     /// key, [KeyTable#createRecord] reports [Event#NEW].
-    void reportOverwrite(Slice key, long record, int type) {
+    void reportOverwrite(Slice key, long recordAddress, int type) {
         if (reportsChanges) {
             reportEvent(key, Event.OVERWRITTEN);
-            if (KeyRecord.type(record) != type) {
+            if (KeyRecord.type(recordAddress) != type) {
                 reportEvent(key, Event.TYPE_CHANGED);
             }
         }

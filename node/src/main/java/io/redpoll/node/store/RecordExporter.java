@@ -5,8 +5,8 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Passes records to a [SnapshotSink]. Used by one thread, which keeps it, because it is expensive to create.
 final class RecordExporter {
-    private final Slice key = new Slice();
-    private final Slice value = new Slice();
+    private final Slice keyView = new Slice();
+    private final Slice valueView = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     /// Passes a whole database to a sink. All slots are locked.
@@ -26,29 +26,29 @@ final class RecordExporter {
     ///
     /// @return the position of the next segment; 0 if it was the last
     long exportSegment(Database database, int slot, long position, SnapshotSink sink) {
-        long word = SegmentedHashTable.segmentAt(database.tableRoots.get(slot), position);
-        if (word == 0) {
+        long segmentWord = SegmentedHashTable.segmentAt(database.tableRootsBySlot.get(slot), position);
+        if (segmentWord == 0) {
             return 0;
         }
-        Segment.forEachRecord(word, record -> export(database.number, record, sink));
-        return Segment.endPosition(word);
+        Segment.forEachRecord(segmentWord, record -> export(database.number, record, sink));
+        return Segment.endPosition(segmentWord);
     }
 
     /// Passes one record of a locked slot to a sink.
-    void export(int database, long record, SnapshotSink sink) {
-        KeyRecord.key(record, key);
-        long expiresAtMs = KeyRecord.expiresAt(record);
-        int mark = KeyRecord.usageMark(record);
-        if (KeyRecord.isString(record)) {
-            sink.onString(database, key, KeyRecord.value(record, value), expiresAtMs, mark);
+    void export(int database, long recordAddress, SnapshotSink sink) {
+        KeyRecord.key(recordAddress, keyView);
+        long expiresAtMs = KeyRecord.expiresAt(recordAddress);
+        int usageMark = KeyRecord.usageMark(recordAddress);
+        if (KeyRecord.isString(recordAddress)) {
+            sink.onString(database, keyView, KeyRecord.value(recordAddress, valueView), expiresAtMs, usageMark);
         } else {
-            elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
-            sink.onCollection(database, key, elements, expiresAtMs, mark);
+            elements.open(KeyRecord.kind(recordAddress), KeyRecord.valueAddress(recordAddress));
+            sink.onCollection(database, keyView, elements, expiresAtMs, usageMark);
         }
     }
 
     /// The hash slot of a record's key.
-    int slotOf(long record) {
-        return KeyRecord.key(record, key).slot();
+    int slotOf(long recordAddress) {
+        return KeyRecord.key(recordAddress, keyView).slot();
     }
 }

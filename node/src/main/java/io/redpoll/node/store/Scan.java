@@ -12,7 +12,7 @@ import java.util.function.IntPredicate;
 final class Scan {
     private static final int SLOT_BITS = 14;
 
-    private static final int RANDOM_ATTEMPTS = 128;
+    private static final int RANDOM_KEY_ATTEMPTS_MAX = 128;
     private static final int EVENT_LOOP_EXPIRED_SKIPS_MAX = 10_000;
     private static final long LOCK_WAIT_NS = 200_000;
 
@@ -21,7 +21,7 @@ final class Scan {
     private final SlotLocks locks;
     private final SplittableRandom random = new SplittableRandom();
     private final SegmentScan segmentScan = new SegmentScan();
-    private final Slice key = new Slice();
+    private final Slice keyView = new Slice();
 
     /// The expired keys that this call has skipped. A replica keeps them until its master deletes them.
     private long skippedExpiredKeyCount;
@@ -36,10 +36,10 @@ final class Scan {
     long scanBatch(long cursor, int count, Visitor visitor) {
         int slot = (int) cursor & (HashSlot.COUNT - 1);
         long position = cursor >>> SLOT_BITS;
-        var counts = table.database().keyCounts;
+        var keyCounts = table.database().keyCountsBySlot;
         resetCounts();
         while (slot < HashSlot.COUNT) {
-            if (counts.get(slot) != 0) {
+            if (keyCounts.get(slot) != 0) {
                 lockSlot(slot);
                 try {
                     position = scanSlot(slot, position, count, visitor);
@@ -61,18 +61,21 @@ final class Scan {
 
     /// See [Keys#scanFrom(int, long, int, IntPredicate, Visitor)].
     long scanFrom(int firstSlot, long position, int count, IntPredicate mayContinue, Visitor visitor) {
-        var counts = table.database().keyCounts;
+        var keyCounts = table.database().keyCountsBySlot;
         resetCounts();
-        long next = scanSlot(firstSlot, position, count, visitor);
+        long nextPosition = scanSlot(firstSlot, position, count, visitor);
         int slot = firstSlot;
-        while (next == 0 && ++slot < HashSlot.COUNT && segmentScan.visitedCount() < count && mayContinue.test(slot)) {
-            if (counts.get(slot) != 0) {
+        while (nextPosition == 0
+                && ++slot < HashSlot.COUNT
+                && segmentScan.visitedCount() < count
+                && mayContinue.test(slot)) {
+            if (keyCounts.get(slot) != 0) {
                 boolean takesLock = !access.holdsAllLocks();
                 if (takesLock && !locks.tryLock(slot)) {
                     break;
                 }
                 try {
-                    next = scanSlot(slot, 0, count, visitor);
+                    nextPosition = scanSlot(slot, 0, count, visitor);
                 } finally {
                     if (takesLock) {
                         locks.unlock(slot);
@@ -80,7 +83,7 @@ final class Scan {
                 }
             }
         }
-        return slot == HashSlot.COUNT ? -1 : (next << SLOT_BITS) | slot;
+        return slot == HashSlot.COUNT ? -1 : (nextPosition << SLOT_BITS) | slot;
     }
 
     private void resetCounts() {
@@ -104,32 +107,32 @@ final class Scan {
     /// Passes the keys of a locked slot to the visitor, starting at a position, until `count` have been passed. Returns
     /// the next position, 0 at the end.
     private long scanSlot(int slot, long position, int count, Visitor visitor) {
-        return segmentScan.scanBatch(table.database().tableRoots.get(slot), position, count, record -> {
+        return segmentScan.scanBatch(table.database().tableRootsBySlot.get(slot), position, count, record -> {
             if (KeyRecord.isExpired(record, access.nowMs())) {
                 if (++skippedExpiredKeyCount == EVENT_LOOP_EXPIRED_SKIPS_MAX) {
                     access.beforeSlowExpiryWork();
                 }
                 return false;
             }
-            visitor.visit(KeyRecord.key(record, key), KeyRecord.type(record));
+            visitor.visit(KeyRecord.key(record, keyView), KeyRecord.type(record));
             return true;
         });
     }
 
     /// See [Keys#visitKeysInSlot(int, int, Visitor)].
-    int visitKeysInSlot(int slot, int max, Visitor visitor) {
+    int visitKeysInSlot(int slot, int keyCountMax, Visitor visitor) {
         resetCounts();
-        scanSlot(slot, 0, max, (key, type) -> {
-            if (segmentScan.visitedCount() < max) {
+        scanSlot(slot, 0, keyCountMax, (key, type) -> {
+            if (segmentScan.visitedCount() < keyCountMax) {
                 visitor.visit(key, type);
             }
         });
-        return Math.min(segmentScan.visitedCount(), max);
+        return Math.min(segmentScan.visitedCount(), keyCountMax);
     }
 
     /// See [Keys#visitRandomKey(Visitor)].
     boolean visitRandomKey(Visitor visitor) {
-        for (int attempt = 0; attempt < RANDOM_ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < RANDOM_KEY_ATTEMPTS_MAX; attempt++) {
             int slot = randomSlot();
             if (slot < 0) {
                 return false;
@@ -144,33 +147,33 @@ final class Scan {
             }
         }
         // Random picks failed because nearly all keys have expired, so use the first key that a scan finds.
-        var first = new Object() {
+        var firstKeySearch = new Object() {
             boolean found;
         };
         long cursor = 0;
         do {
             cursor = scanBatch(cursor, 1, (key, type) -> {
-                if (!first.found) {
-                    first.found = true;
+                if (!firstKeySearch.found) {
+                    firstKeySearch.found = true;
                     visitor.visit(key, type);
                 }
             });
-        } while (cursor != 0 && !first.found);
-        return first.found;
+        } while (cursor != 0 && !firstKeySearch.found);
+        return firstKeySearch.found;
     }
 
     /// A random slot, chosen with a probability proportional to its number of keys; -1 if there are no keys.
     private int randomSlot() {
-        var counts = table.database().keyCounts;
-        long size = table.database().keyCount();
-        if (size == 0) {
+        var keyCounts = table.database().keyCountsBySlot;
+        long keyCount = table.database().keyCount();
+        if (keyCount == 0) {
             return -1;
         }
-        long left = random.nextLong(size);
+        long keysToSkip = random.nextLong(keyCount);
         int slot = 0;
         for (; slot < HashSlot.COUNT - 1; slot++) {
-            left -= counts.get(slot);
-            if (left < 0) {
+            keysToSkip -= keyCounts.get(slot);
+            if (keysToSkip < 0) {
                 break;
             }
         }
@@ -180,14 +183,14 @@ final class Scan {
     /// Tries random entries, including empty ones, so that keys in full and in nearly empty buckets are equally likely.
     /// The slot was chosen before it was locked, so it may be empty by now.
     private boolean visitRandomKeyInSlot(int slot, Visitor visitor) {
-        if (table.database().tableRoots.get(slot) == 0) {
+        if (table.database().tableRootsBySlot.get(slot) == 0) {
             return false;
         }
-        for (int attempt = 0; attempt < RANDOM_ATTEMPTS; attempt++) {
-            long record =
-                    SegmentedHashTable.randomRecord(table.database().tableRoots.get(slot), random);
-            if (record != 0 && !KeyRecord.isExpired(record, access.nowMs())) {
-                visitor.visit(KeyRecord.key(record, key), KeyRecord.type(record));
+        for (int attempt = 0; attempt < RANDOM_KEY_ATTEMPTS_MAX; attempt++) {
+            long recordAddress = SegmentedHashTable.randomRecord(
+                    table.database().tableRootsBySlot.get(slot), random);
+            if (recordAddress != 0 && !KeyRecord.isExpired(recordAddress, access.nowMs())) {
+                visitor.visit(KeyRecord.key(recordAddress, keyView), KeyRecord.type(recordAddress));
                 return true;
             }
         }

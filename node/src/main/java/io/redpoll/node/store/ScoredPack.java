@@ -22,74 +22,78 @@ final class ScoredPack {
     /// The number of members before the result of [#firstEntryAfter].
     private int foundRank;
 
-    static int count(long pack) {
-        return Listpack.count(pack) / 2;
+    static int count(long listpackAddress) {
+        return Listpack.count(listpackAddress) / 2;
     }
 
-    static long seek(long pack, long rank) {
-        return Listpack.seek(pack, 2 * rank);
+    static long seek(long listpackAddress, long rank) {
+        return Listpack.seek(listpackAddress, 2 * rank);
     }
 
     /// The next member's entry, or 0.
-    static long next(long entry) {
-        return Listpack.next(Listpack.next(entry));
+    static long next(long entryAddress) {
+        return Listpack.next(Listpack.next(entryAddress));
     }
 
     /// The previous member's entry, or 0.
-    static long previous(long pack, long entry) {
-        long score = Listpack.previous(pack, entry);
-        return score == 0 ? 0 : Listpack.previous(pack, score);
+    static long previous(long listpackAddress, long entryAddress) {
+        long scoreEntry = Listpack.previous(listpackAddress, entryAddress);
+        return scoreEntry == 0 ? 0 : Listpack.previous(listpackAddress, scoreEntry);
     }
 
-    double score(long entry) {
-        long score = Listpack.next(entry);
-        if (Listpack.isNumber(score)) {
-            return Listpack.number(score);
+    double score(long entryAddress) {
+        long scoreEntry = Listpack.next(entryAddress);
+        if (Listpack.isNumber(scoreEntry)) {
+            return Listpack.number(scoreEntry);
         }
-        Listpack.string(score, storedScoreText);
+        Listpack.string(scoreEntry, storedScoreText);
         return Doubles.parse(storedScoreText.address(), storedScoreText.length());
     }
 
     /// The score as [Doubles] writes it, valid until the next call; null if it is stored as an integer.
     @Nullable
-    Slice scoreText(long entry) {
-        long score = Listpack.next(entry);
-        if (Listpack.isNumber(score)) {
+    Slice scoreText(long entryAddress) {
+        long scoreEntry = Listpack.next(entryAddress);
+        if (Listpack.isNumber(scoreEntry)) {
             return null;
         }
-        Listpack.string(score, storedScoreText);
+        Listpack.string(scoreEntry, storedScoreText);
         return storedScoreText;
     }
 
     /// The member's bytes, valid until the next call.
-    Slice name(long entry) {
-        return nameDecoder.ofEntry(entry);
+    Slice name(long entryAddress) {
+        return nameDecoder.ofEntry(entryAddress);
     }
 
     /// Number of members before an entry.
-    static long rank(long pack, long entry) {
+    static long rank(long listpackAddress, long entryAddress) {
         long rank = 0;
-        for (long at = Listpack.first(pack); at != entry; at = next(at)) {
+        for (long currentEntry = Listpack.first(listpackAddress);
+                currentEntry != entryAddress;
+                currentEntry = next(currentEntry)) {
             rank++;
         }
         return rank;
     }
 
     /// Number of members with a smaller score or, if `orEqual`, with this one.
-    long countScoresBelow(long pack, double score, boolean orEqual) {
+    long countScoresBelow(long listpackAddress, double score, boolean orEqual) {
         if (!orEqual && score == Double.NEGATIVE_INFINITY) {
             return 0;
         }
-        firstEntryAfter(pack, null, orEqual ? score : Math.nextDown(score));
+        firstEntryAfter(listpackAddress, null, orEqual ? score : Math.nextDown(score));
         return foundRank;
     }
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
-    long countNamesBelow(long pack, Slice name, boolean orEqual) {
+    long countNamesBelow(long listpackAddress, Slice name, boolean orEqual) {
         long count = 0;
-        for (long entry = Listpack.first(pack); entry != 0; entry = next(entry)) {
-            int order = compare(entry, name);
-            if (orEqual ? order > 0 : order >= 0) {
+        for (long entryAddress = Listpack.first(listpackAddress);
+                entryAddress != 0;
+                entryAddress = next(entryAddress)) {
+            int comparison = compareName(entryAddress, name);
+            if (orEqual ? comparison > 0 : comparison >= 0) {
                 return count;
             }
             count++;
@@ -97,48 +101,49 @@ final class ScoredPack {
         return count;
     }
 
-    private int compare(long entry, Slice name) {
-        var other = nameDecoder.ofEntry(entry);
-        return Memory.compare(other.address(), other.length(), name.address(), name.length());
+    private int compareName(long entryAddress, Slice name) {
+        var storedName = nameDecoder.ofEntry(entryAddress);
+        return Memory.compare(storedName.address(), storedName.length(), name.address(), name.length());
     }
 
     /// Where to insert a new member, in bytes from the start of the pack. Tries the end first, where loads and
     /// timestamps add their members.
-    long insertionOffset(long pack, Slice name, double score) {
-        if (Listpack.isEmpty(pack) || !isAfter(Listpack.previous(pack, Listpack.last(pack)), name, score)) {
-            return Listpack.entriesEndAddress(pack) - pack;
+    long insertionOffset(long listpackAddress, Slice name, double score) {
+        if (Listpack.isEmpty(listpackAddress)
+                || !isAfter(Listpack.previous(listpackAddress, Listpack.last(listpackAddress)), name, score)) {
+            return Listpack.entriesEndAddress(listpackAddress) - listpackAddress;
         }
-        return firstEntryAfter(pack, name, score) - pack;
+        return firstEntryAfter(listpackAddress, name, score) - listpackAddress;
     }
 
     /// The first entry after a member, or 0. A jump search, because parsing a score takes longer than skipping it.
     ///
     /// @param name null for the last of all names
-    private long firstEntryAfter(long pack, @Nullable Slice name, double score) {
-        int count = count(pack);
-        int step = (int) Math.sqrt(count);
-        long entry = Listpack.first(pack);
+    private long firstEntryAfter(long listpackAddress, @Nullable Slice name, double score) {
+        int count = count(listpackAddress);
+        int skipDistance = (int) Math.sqrt(count);
+        long entryAddress = Listpack.first(listpackAddress);
         int rank = 0;
-        for (; rank + step < count; rank += step) {
-            long ahead = entry;
-            for (int i = 0; i < step; i++) {
-                ahead = next(ahead);
+        for (; rank + skipDistance < count; rank += skipDistance) {
+            long entryAhead = entryAddress;
+            for (int i = 0; i < skipDistance; i++) {
+                entryAhead = next(entryAhead);
             }
-            if (isAfter(ahead, name, score)) {
+            if (isAfter(entryAhead, name, score)) {
                 break;
             }
-            entry = ahead;
+            entryAddress = entryAhead;
         }
-        for (; entry != 0 && !isAfter(entry, name, score); rank++) {
-            entry = next(entry);
+        for (; entryAddress != 0 && !isAfter(entryAddress, name, score); rank++) {
+            entryAddress = next(entryAddress);
         }
         foundRank = rank;
-        return entry;
+        return entryAddress;
     }
 
-    private boolean isAfter(long entry, @Nullable Slice name, double score) {
-        double other = score(entry);
-        return other > score || (other == score && name != null && compare(entry, name) > 0);
+    private boolean isAfter(long entryAddress, @Nullable Slice name, double score) {
+        double storedScore = score(entryAddress);
+        return storedScore > score || (storedScore == score && name != null && compareName(entryAddress, name) > 0);
     }
 
     /// Size of a member and its score in bytes.
@@ -150,13 +155,13 @@ final class ScoredPack {
     }
 
     /// Inserts a member at its [#insertionOffset(long, Slice, double)]. The pack must have enough free bytes.
-    void insert(long pack, long offset, Slice name, double score) {
-        Listpack.insert(pack, pack + offset, name);
-        long behind = pack + offset + Listpack.entryBytesFor(name);
+    void insert(long listpackAddress, long offset, Slice name, double score) {
+        Listpack.insert(listpackAddress, listpackAddress + offset, name);
+        long scoreAddress = listpackAddress + offset + Listpack.entryBytesFor(name);
         if (isStoredAsInteger(score)) {
-            Listpack.insert(pack, behind, (long) score);
+            Listpack.insert(listpackAddress, scoreAddress, (long) score);
         } else {
-            Listpack.insert(pack, behind, formatScore(score));
+            Listpack.insert(listpackAddress, scoreAddress, formatScore(score));
         }
     }
 

@@ -17,8 +17,8 @@ public final class ScoredResult implements AutoCloseable {
     private final KeyTable table;
     private final SlabCache cache;
     private final ScoredTable members;
-    private final ScoredPack pack = new ScoredPack();
-    private final TreeCursor cursor = new TreeCursor();
+    private final ScoredPack scoredListpack = new ScoredPack();
+    private final TreeCursor treeCursor = new TreeCursor();
     private final Slice memberView = new Slice();
     private long headerAddress;
     private boolean hasIterationBegun;
@@ -74,18 +74,18 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Goes to the first member, then to the next; false at the end.
     public boolean next() {
-        boolean hasMember = hasIterationBegun ? cursor.next() : members.seekToRank(0, cursor);
+        boolean hasMember = hasIterationBegun ? treeCursor.next() : members.seekToRank(0, treeCursor);
         hasIterationBegun = true;
         return hasMember;
     }
 
     /// The current member, valid until the next step.
     public Slice member() {
-        return MemberRecord.name(cursor.item(), memberView);
+        return MemberRecord.name(treeCursor.item(), memberView);
     }
 
     public double score() {
-        return MemberTree.score(cursor.item());
+        return MemberTree.score(treeCursor.item());
     }
 
     /// Stores the result at a key replacing any value there, without an expiry time; an empty one deletes the key.
@@ -93,29 +93,30 @@ public final class ScoredResult implements AutoCloseable {
     /// @return how many members were stored
     public int storeAt(Slice key, Event event) {
         int count = count();
-        long record = access.findForWrite(key);
+        long recordAddress = access.findForWrite(key);
         if (count == 0) {
-            if (record != 0) {
+            if (recordAddress != 0) {
                 table.removeFoundRecord();
                 access.reportChange(key, Event.DEL);
             }
             return 0;
         }
-        if (record != 0) {
-            access.reportOverwrite(key, record, Type.SORTED_SET);
+        if (recordAddress != 0) {
+            access.reportOverwrite(key, recordAddress, Type.SORTED_SET);
         }
-        long bytes = Listpack.EMPTY_BYTES;
-        long longest = 0;
+        long listpackBytes = Listpack.EMPTY_BYTES;
+        long longestMemberLength = 0;
         if (SortedSets.fitsListpack(access.encodingLimits(), count, 0)) {
-            for (boolean hasMember = members.seekToRank(0, cursor); hasMember; hasMember = cursor.next()) {
-                bytes += pack.memberBytes(member(), score());
-                longest = Math.max(longest, memberView.length());
+            for (boolean hasMember = members.seekToRank(0, treeCursor); hasMember; hasMember = treeCursor.next()) {
+                listpackBytes += scoredListpack.memberBytes(member(), score());
+                longestMemberLength = Math.max(longestMemberLength, memberView.length());
             }
         }
-        if (SortedSets.fitsListpack(access.encodingLimits(), count, longest) && bytes <= Listpack.BYTES_MAX) {
-            storePacked(writeRecord(record, key, SortedSets.PACKED_KIND, (int) bytes));
+        if (SortedSets.fitsListpack(access.encodingLimits(), count, longestMemberLength)
+                && listpackBytes <= Listpack.BYTES_MAX) {
+            storePacked(writeRecord(recordAddress, key, SortedSets.LISTPACK_KIND, (int) listpackBytes));
         } else {
-            members.moveTo(writeRecord(record, key, SortedSets.SKIPLIST_KIND, ScoredTable.HEADER_BYTES));
+            members.moveTo(writeRecord(recordAddress, key, SortedSets.SKIPLIST_KIND, ScoredTable.HEADER_BYTES));
             members.create(headerAddress);
         }
         access.reportChange(key, event);
@@ -123,17 +124,18 @@ public final class ScoredResult implements AutoCloseable {
     }
 
     /// Stores a value in the key's record, which is created or replaced; returns the address of the value.
-    private long writeRecord(long record, Slice key, int kind, int bytes) {
-        long placed = record == 0
-                ? table.createRecord(key, kind, bytes, Strings.NO_EXPIRY)
-                : table.replaceRecord(record, key, kind, bytes, Strings.NO_EXPIRY);
-        return KeyRecord.valueAddress(placed);
+    private long writeRecord(long recordAddress, Slice key, int kind, int valueBytes) {
+        long newRecord = recordAddress == 0
+                ? table.createRecord(key, kind, valueBytes, Strings.NO_EXPIRY)
+                : table.replaceRecord(recordAddress, key, kind, valueBytes, Strings.NO_EXPIRY);
+        return KeyRecord.valueAddress(newRecord);
     }
 
-    private void storePacked(long value) {
-        Listpack.create(value);
-        for (boolean hasMember = members.seekToRank(0, cursor); hasMember; hasMember = cursor.next()) {
-            pack.insert(value, Listpack.entriesEndAddress(value) - value, member(), score());
+    private void storePacked(long valueAddress) {
+        Listpack.create(valueAddress);
+        for (boolean hasMember = members.seekToRank(0, treeCursor); hasMember; hasMember = treeCursor.next()) {
+            scoredListpack.insert(
+                    valueAddress, Listpack.entriesEndAddress(valueAddress) - valueAddress, member(), score());
         }
     }
 }

@@ -25,13 +25,13 @@ public final class ScoredSources {
     private final RecordAccess access;
     private final MemberTable members;
     private final SetBuilder excludedMembers;
-    private final ScoredPack pack = new ScoredPack();
+    private final ScoredPack scoredListpack = new ScoredPack();
     private final ElementIterator elements = new ElementIterator();
 
     /// For each source, its encoding and the address of its value; 0 if there is no key.
-    private int[] kinds = new int[8];
+    private int[] sourceKinds = new int[8];
 
-    private long[] valueAddresses = new long[8];
+    private long[] sourceValueAddresses = new long[8];
     private int sourceCount;
     private boolean isIteratedSourceEmpty;
 
@@ -43,9 +43,9 @@ public final class ScoredSources {
 
     public ScoredSources startEmpty() {
         sourceCount = 0;
-        if (kinds.length > REUSED_ARRAY_LENGTH_MAX) {
-            kinds = new int[8];
-            valueAddresses = new long[8];
+        if (sourceKinds.length > REUSED_ARRAY_LENGTH_MAX) {
+            sourceKinds = new int[8];
+            sourceValueAddresses = new long[8];
         }
         return this;
     }
@@ -67,21 +67,21 @@ public final class ScoredSources {
         addSource(key, storesResult, true);
     }
 
-    private void addSource(Slice key, boolean storesResult, boolean mayBeSorted) {
-        long record = storesResult ? access.findForWrite(key) : access.read(key);
-        if (sourceCount == kinds.length) {
-            kinds = Arrays.copyOf(kinds, 2 * sourceCount);
-            valueAddresses = Arrays.copyOf(valueAddresses, 2 * sourceCount);
+    private void addSource(Slice key, boolean storesResult, boolean allowsSortedSet) {
+        long recordAddress = storesResult ? access.findForWrite(key) : access.read(key);
+        if (sourceCount == sourceKinds.length) {
+            sourceKinds = Arrays.copyOf(sourceKinds, 2 * sourceCount);
+            sourceValueAddresses = Arrays.copyOf(sourceValueAddresses, 2 * sourceCount);
         }
-        kinds[sourceCount] = 0;
-        valueAddresses[sourceCount] = 0;
-        if (record != 0) {
-            int type = KeyRecord.type(record);
-            if (type != Type.SET && (type != Type.SORTED_SET || !mayBeSorted)) {
+        sourceKinds[sourceCount] = 0;
+        sourceValueAddresses[sourceCount] = 0;
+        if (recordAddress != 0) {
+            int type = KeyRecord.type(recordAddress);
+            if (type != Type.SET && (type != Type.SORTED_SET || !allowsSortedSet)) {
                 throw WrongTypeException.INSTANCE;
             }
-            kinds[sourceCount] = KeyRecord.kind(record);
-            valueAddresses[sourceCount] = KeyRecord.valueAddress(record);
+            sourceKinds[sourceCount] = KeyRecord.kind(recordAddress);
+            sourceValueAddresses[sourceCount] = KeyRecord.valueAddress(recordAddress);
         }
         sourceCount++;
     }
@@ -93,16 +93,17 @@ public final class ScoredSources {
 
     /// Number of members in a source.
     public int memberCount(int sourceIndex) {
-        return valueAddresses[sourceIndex] == 0
+        return sourceValueAddresses[sourceIndex] == 0
                 ? 0
-                : elements.open(kinds[sourceIndex], valueAddresses[sourceIndex]).count();
+                : elements.open(sourceKinds[sourceIndex], sourceValueAddresses[sourceIndex])
+                        .count();
     }
 
     /// Begins an iteration over the members of a source. [#next()] goes to the first one.
     public void beginIteration(int sourceIndex) {
-        isIteratedSourceEmpty = valueAddresses[sourceIndex] == 0;
+        isIteratedSourceEmpty = sourceValueAddresses[sourceIndex] == 0;
         if (!isIteratedSourceEmpty) {
-            elements.open(kinds[sourceIndex], valueAddresses[sourceIndex]);
+            elements.open(sourceKinds[sourceIndex], sourceValueAddresses[sourceIndex]);
         }
     }
 
@@ -126,12 +127,13 @@ public final class ScoredSources {
     /// @param visitor may read the member's [#score()]
     public void visitDifference(LongConsumer onHashedBytes, Consumer<Slice> visitor) {
         try (var _ = excludedMembers.startEmpty()) {
-            long bytes = sourceCount > DIRECT_LOOKUP_SOURCES_MAX ? excludeSmallSources(onHashedBytes) : 0;
+            long hashedBytes =
+                    sourceCount > DIRECT_LOOKUP_SOURCES_MAX ? mergeSmallSourcesIntoExcluded(onHashedBytes) : 0;
             beginIteration(0);
             while (next()) {
                 var member = member();
-                bytes += (long) sourceCount * member.length();
-                onHashedBytes.accept(bytes);
+                hashedBytes += (long) sourceCount * member.length();
+                onHashedBytes.accept(hashedBytes);
                 if (!isInOtherSource(member)) {
                     visitor.accept(member);
                 }
@@ -141,28 +143,28 @@ public final class ScoredSources {
 
     /// Replaces the sources that are much smaller than the first by [#excludedMembers]. Returns the bytes of their
     /// members.
-    private long excludeSmallSources(LongConsumer onHashedBytes) {
-        int countMax = memberCount(0) / ADD_COST_IN_LOOKUPS;
-        long bytes = 0;
-        int kept = 1;
+    private long mergeSmallSourcesIntoExcluded(LongConsumer onHashedBytes) {
+        int smallSourceMembersMax = memberCount(0) / ADD_COST_IN_LOOKUPS;
+        long hashedBytes = 0;
+        int keptSourceCount = 1;
         for (int i = 1; i < sourceCount; i++) {
-            if (memberCount(i) > countMax) {
-                kinds[kept] = kinds[i];
-                valueAddresses[kept++] = valueAddresses[i];
+            if (memberCount(i) > smallSourceMembersMax) {
+                sourceKinds[keptSourceCount] = sourceKinds[i];
+                sourceValueAddresses[keptSourceCount++] = sourceValueAddresses[i];
                 continue;
             }
             beginIteration(i);
             while (next()) {
                 var member = member();
-                bytes += member.length();
-                onHashedBytes.accept(bytes);
+                hashedBytes += member.length();
+                onHashedBytes.accept(hashedBytes);
                 if (has(0, member)) {
                     excludedMembers.add(member);
                 }
             }
         }
-        sourceCount = kept;
-        return bytes;
+        sourceCount = keptSourceCount;
+        return hashedBytes;
     }
 
     private boolean isInOtherSource(Slice member) {
@@ -181,25 +183,27 @@ public final class ScoredSources {
 
     /// A member's score in a source, NaN if it is not there. Does not disturb an iteration in progress.
     public double score(int sourceIndex, Slice name) {
-        long value = valueAddresses[sourceIndex];
-        if (value == 0) {
+        long valueAddress = sourceValueAddresses[sourceIndex];
+        if (valueAddress == 0) {
             return Double.NaN;
         }
-        boolean isSet = Encoding.typeOfKind(kinds[sourceIndex]) == Type.SET;
-        return switch (Encoding.encodingOfKind(kinds[sourceIndex])) {
+        boolean isSet = Encoding.typeOfKind(sourceKinds[sourceIndex]) == Type.SET;
+        return switch (Encoding.encodingOfKind(sourceKinds[sourceIndex])) {
             case Encoding.LISTPACK -> {
-                long entry = Listpack.find(Listpack.first(value), name, isSet ? 1 : 2);
-                yield entry == 0 ? Double.NaN : isSet ? PLAIN_SET_MEMBER_SCORE : pack.score(entry);
+                long entry = Listpack.find(Listpack.first(valueAddress), name, isSet ? 1 : 2);
+                yield entry == 0 ? Double.NaN : isSet ? PLAIN_SET_MEMBER_SCORE : scoredListpack.score(entry);
             }
             case Encoding.INTSET ->
-                name.isLong() && Intset.has(value, name.toLong()) ? PLAIN_SET_MEMBER_SCORE : Double.NaN;
+                name.isLong() && Intset.has(valueAddress, name.toLong()) ? PLAIN_SET_MEMBER_SCORE : Double.NaN;
             case Encoding.TABLE, Encoding.SKIPLIST -> {
-                long record = members.open(value).find(name);
-                yield record == 0 ? Double.NaN : isSet ? PLAIN_SET_MEMBER_SCORE : MemberTree.score(record);
+                long recordAddress = members.open(valueAddress).find(name);
+                yield recordAddress == 0
+                        ? Double.NaN
+                        : isSet ? PLAIN_SET_MEMBER_SCORE : MemberTree.score(recordAddress);
             }
             default ->
                 throw new AssertionError(
-                        "no members are known of encoding " + Encoding.encodingOfKind(kinds[sourceIndex]));
+                        "no members are known of encoding " + Encoding.encodingOfKind(sourceKinds[sourceIndex]));
         };
     }
 }

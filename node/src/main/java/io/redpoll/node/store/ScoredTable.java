@@ -17,32 +17,32 @@ import io.redpoll.platform.bytes.Slice;
 final class ScoredTable {
     static final int HEADER_BYTES = MemberTable.HEADER_BYTES + 8;
 
-    private final MemberTable table;
-    private final MemberTree tree;
-    private final TreeCursor cursor = new TreeCursor();
-    private final Slice name = new Slice();
+    private final MemberTable memberTable;
+    private final MemberTree scoreTree;
+    private final TreeCursor treeCursor = new TreeCursor();
+    private final Slice memberView = new Slice();
     private long headerAddress;
 
     ScoredTable(SlabCache cache, SegmentedHashTable segments) {
-        table = new MemberTable(cache, segments);
-        tree = new MemberTree(cache);
+        memberTable = new MemberTable(cache, segments);
+        scoreTree = new MemberTree(cache);
     }
 
     /// Creates an empty sorted set at an address with [#HEADER_BYTES] bytes.
     void create(long newHeader) {
         headerAddress = newHeader;
-        table.create(newHeader);
+        memberTable.create(newHeader);
         setTreeRoot(0);
     }
 
     void open(long newHeader) {
         headerAddress = newHeader;
-        table.open(newHeader);
+        memberTable.open(newHeader);
     }
 
     /// The tree's root.
-    static long treeRoot(long header) {
-        return Memory.getLong(header + MemberTable.HEADER_BYTES);
+    static long treeRoot(long headerAddress) {
+        return Memory.getLong(headerAddress + MemberTable.HEADER_BYTES);
     }
 
     private long treeRoot() {
@@ -53,66 +53,66 @@ final class ScoredTable {
         setTreeRoot(headerAddress, root);
     }
 
-    static void setTreeRoot(long header, long root) {
-        Memory.putLong(header + MemberTable.HEADER_BYTES, root);
+    static void setTreeRoot(long headerAddress, long root) {
+        Memory.putLong(headerAddress + MemberTable.HEADER_BYTES, root);
     }
 
     int count() {
-        return table.count();
+        return memberTable.count();
     }
 
     /// NaN if there is no such member.
     double score(Slice member) {
-        long record = table.find(member);
-        return record == 0 ? Double.NaN : MemberTree.score(record);
+        long recordAddress = memberTable.find(member);
+        return recordAddress == 0 ? Double.NaN : MemberTree.score(recordAddress);
     }
 
     /// −1 if there is no such member.
     long rank(Slice member) {
-        long record = table.find(member);
-        return record == 0 ? -1 : tree.rank(treeRoot(), record);
+        long recordAddress = memberTable.find(member);
+        return recordAddress == 0 ? -1 : scoreTree.rank(treeRoot(), recordAddress);
     }
 
     long countScoresBelow(double score, boolean orEqual) {
-        long key = MemberTree.sortKeyOf(score);
-        return orEqual ? tree.countAtMost(treeRoot(), key, 0) : tree.countBelow(treeRoot(), key, 0);
+        long sortKey = MemberTree.sortKeyOf(score);
+        return orEqual ? scoreTree.countAtMost(treeRoot(), sortKey, 0) : scoreTree.countBelow(treeRoot(), sortKey, 0);
     }
 
     long countNamesBelow(Slice member, boolean orEqual) {
-        return tree.countNamesBelow(treeRoot(), member, orEqual, cursor);
+        return scoreTree.countNamesBelow(treeRoot(), member, orEqual, treeCursor);
     }
 
-    boolean seekToRank(long rank, TreeCursor to) {
-        return tree.seekRank(treeRoot(), rank, to);
+    boolean seekToRank(long rank, TreeCursor targetCursor) {
+        return scoreTree.seekRank(treeRoot(), rank, targetCursor);
     }
 
     void put(Slice member, double score) {
-        long record = table.find(member);
-        if (record == 0) {
-            record = table.add(member, MemberRecord.HAS_SCORE_OR_EXPIRY, 0);
-        } else if (MemberTree.score(record) == score) {
-            MemberTree.setScore(record, score);
+        long recordAddress = memberTable.find(member);
+        if (recordAddress == 0) {
+            recordAddress = memberTable.add(member, MemberRecord.HAS_SCORE_OR_EXPIRY, 0);
+        } else if (MemberTree.score(recordAddress) == score) {
+            MemberTree.setScore(recordAddress, score);
             return;
         } else {
-            setTreeRoot(tree.remove(treeRoot(), record));
+            setTreeRoot(scoreTree.remove(treeRoot(), recordAddress));
         }
-        MemberTree.setScore(record, score);
-        setTreeRoot(tree.insert(treeRoot(), record));
+        MemberTree.setScore(recordAddress, score);
+        setTreeRoot(scoreTree.insert(treeRoot(), recordAddress));
     }
 
     /// Sets a member's score without adding the member to the tree. [#buildTree()] does that for all at once.
     void putUnsorted(Slice member, double score) {
-        long record = table.find(member);
-        if (record == 0) {
-            record = table.add(member, MemberRecord.HAS_SCORE_OR_EXPIRY, 0);
+        long recordAddress = memberTable.find(member);
+        if (recordAddress == 0) {
+            recordAddress = memberTable.add(member, MemberRecord.HAS_SCORE_OR_EXPIRY, 0);
         }
-        MemberTree.setScore(record, score);
+        MemberTree.setScore(recordAddress, score);
     }
 
     /// Removes a member that [#putUnsorted(Slice, double)] has added, if it exists.
     void removeUnsorted(Slice member) {
-        if (table.find(member) != 0) {
-            table.removeFoundMember();
+        if (memberTable.find(member) != 0) {
+            memberTable.removeFoundMember();
         }
     }
 
@@ -124,49 +124,50 @@ final class ScoredTable {
     /// Adds all members to the tree, after they were added by [#putUnsorted(Slice, double)].
     void buildTree() {
         SegmentedHashTable.forEachRecord(
-                MemberTable.root(headerAddress), record -> setTreeRoot(tree.insert(treeRoot(), record)));
+                MemberTable.root(headerAddress), record -> setTreeRoot(scoreTree.insert(treeRoot(), record)));
     }
 
     boolean remove(Slice member) {
-        long record = table.find(member);
-        if (record == 0) {
+        long recordAddress = memberTable.find(member);
+        if (recordAddress == 0) {
             return false;
         }
-        setTreeRoot(tree.remove(treeRoot(), record));
-        table.removeFoundMember();
+        setTreeRoot(scoreTree.remove(treeRoot(), recordAddress));
+        memberTable.removeFoundMember();
         return true;
     }
 
-    void removeRange(long rank, long count) {
-        tree.seekRank(treeRoot(), rank, cursor);
+    void removeRange(long firstRank, long count) {
+        scoreTree.seekRank(treeRoot(), firstRank, treeCursor);
         for (long i = 0; i < count; i++) {
-            table.find(MemberRecord.name(cursor.item(), name));
-            table.removeFoundMember();
-            cursor.next();
+            memberTable.find(MemberRecord.name(treeCursor.item(), memberView));
+            memberTable.removeFoundMember();
+            treeCursor.next();
         }
         // Remove by rank, which compares no members: their records have already been freed.
-        setTreeRoot(tree.removeRange(treeRoot(), rank, count));
+        setTreeRoot(scoreTree.removeRange(treeRoot(), firstRank, count));
     }
 
-    long scan(long from, int count, ScoredMemberVisitor visitor) {
-        return table.scan(from, count, record -> {
-            visitor.visit(MemberRecord.name(record, name), MemberTree.score(record));
+    long scan(long startCursor, int count, ScoredMemberVisitor visitor) {
+        return memberTable.scan(startCursor, count, record -> {
+            visitor.visit(MemberRecord.name(record, memberView), MemberTree.score(record));
             return true;
         });
     }
 
     /// Completes a deep copy: after the bytes of a header were copied, duplicates the table, the tree and the
     /// members that it points to.
-    static void copy(SlabCache cache, long header) {
-        MemberTable.copy(cache, header);
+    static void copy(SlabCache cache, long headerAddress) {
+        MemberTable.copy(cache, headerAddress);
         var tree = new MemberTree(cache);
         long[] root = {0};
-        SegmentedHashTable.forEachRecord(MemberTable.root(header), record -> root[0] = tree.insert(root[0], record));
-        Memory.putLong(header + MemberTable.HEADER_BYTES, root[0]);
+        SegmentedHashTable.forEachRecord(
+                MemberTable.root(headerAddress), record -> root[0] = tree.insert(root[0], record));
+        Memory.putLong(headerAddress + MemberTable.HEADER_BYTES, root[0]);
     }
 
-    static void free(SlabCache cache, long header) {
-        CountedTree.free(cache, treeRoot(header));
-        MemberTable.free(cache, header);
+    static void free(SlabCache cache, long headerAddress) {
+        CountedTree.free(cache, treeRoot(headerAddress));
+        MemberTable.free(cache, headerAddress);
     }
 }

@@ -55,129 +55,130 @@ final class Segment {
     private Segment() {}
 
     /// Creates an empty segment.
-    static long create(SlabCache cache, int buckets, int depth, long prefix, long version) {
-        long bytes = bytesForBuckets(buckets);
+    static long create(SlabCache cache, int bucketCount, int depth, long hashPrefix, long snapshotVersion) {
+        long bytes = bytesForBuckets(bucketCount);
         long address = cache.allocate(bytes);
         Memory.fill(address, bytes, (byte) 0);
         Memory.putLong(address + EARLIEST_EXPIRY_OFFSET, ExpiryTime.NEVER);
-        Memory.putLong(address + SNAPSHOT_VERSION_OFFSET, version);
-        Memory.putLong(address + HASH_PREFIX_OFFSET, prefix);
-        return ((long) buckets << BUCKETS_SHIFT) | ((long) depth << DEPTH_SHIFT) | address;
+        Memory.putLong(address + SNAPSHOT_VERSION_OFFSET, snapshotVersion);
+        Memory.putLong(address + HASH_PREFIX_OFFSET, hashPrefix);
+        return ((long) bucketCount << BUCKETS_SHIFT) | ((long) depth << DEPTH_SHIFT) | address;
     }
 
-    static void free(SlabCache cache, long segment) {
-        cache.free(address(segment), bytesForBuckets(bucketCount(segment)));
+    static void free(SlabCache cache, long segmentWord) {
+        cache.free(address(segmentWord), bytesForBuckets(bucketCount(segmentWord)));
     }
 
     /// Moves the segment if it is in a region that is being emptied, and returns its word.
-    static long defrag(BlockMover mover, long segment) {
-        long address = address(segment);
-        return (segment & ~ADDRESS_MASK) | mover.moveIfEvacuating(address, bytesForBuckets(bucketCount(segment)));
+    static long defrag(BlockMover mover, long segmentWord) {
+        long address = address(segmentWord);
+        return (segmentWord & ~ADDRESS_MASK)
+                | mover.moveIfEvacuating(address, bytesForBuckets(bucketCount(segmentWord)));
     }
 
-    static long address(long segment) {
-        return segment & ADDRESS_MASK;
+    static long address(long segmentWord) {
+        return segmentWord & ADDRESS_MASK;
     }
 
-    static int bucketCount(long segment) {
-        return (int) (segment >>> BUCKETS_SHIFT);
+    static int bucketCount(long segmentWord) {
+        return (int) (segmentWord >>> BUCKETS_SHIFT);
     }
 
-    static int depth(long segment) {
-        return (int) (segment >>> DEPTH_SHIFT) & 63;
+    static int depth(long segmentWord) {
+        return (int) (segmentWord >>> DEPTH_SHIFT) & 63;
     }
 
-    static int count(long segment) {
-        return Memory.getInt(address(segment) + COUNT_OFFSET);
+    static int count(long segmentWord) {
+        return Memory.getInt(address(segmentWord) + COUNT_OFFSET);
     }
 
-    static void setCount(long segment, int count) {
-        Memory.putInt(address(segment) + COUNT_OFFSET, count);
+    static void setCount(long segmentWord, int count) {
+        Memory.putInt(address(segmentWord) + COUNT_OFFSET, count);
     }
 
-    static long earliest(long segment) {
-        return Memory.getLong(address(segment) + EARLIEST_EXPIRY_OFFSET);
+    static long earliest(long segmentWord) {
+        return Memory.getLong(address(segmentWord) + EARLIEST_EXPIRY_OFFSET);
     }
 
-    static void setEarliestExpiryMs(long segment, long atMs) {
-        Memory.putLong(address(segment) + EARLIEST_EXPIRY_OFFSET, atMs);
+    static void setEarliestExpiryMs(long segmentWord, long atMs) {
+        Memory.putLong(address(segmentWord) + EARLIEST_EXPIRY_OFFSET, atMs);
     }
 
-    static boolean mayHaveVolatileKeys(long segment) {
-        return Memory.getInt(address(segment) + VOLATILE_FLAG_OFFSET) != 0;
+    static boolean mayHaveVolatileKeys(long segmentWord) {
+        return Memory.getInt(address(segmentWord) + VOLATILE_FLAG_OFFSET) != 0;
     }
 
-    static void setMayHaveVolatileKeys(long segment, boolean may) {
-        Memory.putInt(address(segment) + VOLATILE_FLAG_OFFSET, may ? 1 : 0);
+    static void setMayHaveVolatileKeys(long segmentWord, boolean mayHaveKeys) {
+        Memory.putInt(address(segmentWord) + VOLATILE_FLAG_OFFSET, mayHaveKeys ? 1 : 0);
     }
 
     /// Gives a new segment what is known about the expiry times in the one that it replaces.
-    static void inheritExpiry(long segment, long replaced) {
-        setEarliestExpiryMs(segment, earliest(replaced));
-        setMayHaveVolatileKeys(segment, mayHaveVolatileKeys(replaced));
+    static void inheritExpiry(long segmentWord, long replacedSegment) {
+        setEarliestExpiryMs(segmentWord, earliest(replacedSegment));
+        setMayHaveVolatileKeys(segmentWord, mayHaveVolatileKeys(replacedSegment));
     }
 
-    static long snapshotVersion(long segment) {
-        return Memory.getLong(address(segment) + SNAPSHOT_VERSION_OFFSET);
+    static long snapshotVersion(long segmentWord) {
+        return Memory.getLong(address(segmentWord) + SNAPSHOT_VERSION_OFFSET);
     }
 
-    static void setSnapshotVersion(long segment, long version) {
-        Memory.putLong(address(segment) + SNAPSHOT_VERSION_OFFSET, version);
+    static void setSnapshotVersion(long segmentWord, long version) {
+        Memory.putLong(address(segmentWord) + SNAPSHOT_VERSION_OFFSET, version);
     }
 
-    static long partialSnapshotVersion(long segment) {
-        return Memory.getLong(address(segment) + PARTIAL_SNAPSHOT_VERSION_OFFSET);
+    static long partialSnapshotVersion(long segmentWord) {
+        return Memory.getLong(address(segmentWord) + PARTIAL_SNAPSHOT_VERSION_OFFSET);
     }
 
-    static void setPartialSnapshotVersion(long segment, long version) {
-        Memory.putLong(address(segment) + PARTIAL_SNAPSHOT_VERSION_OFFSET, version);
+    static void setPartialSnapshotVersion(long segmentWord, long version) {
+        Memory.putLong(address(segmentWord) + PARTIAL_SNAPSHOT_VERSION_OFFSET, version);
     }
 
-    static long hashPrefix(long segment) {
-        return Memory.getLong(address(segment) + HASH_PREFIX_OFFSET);
+    static long hashPrefix(long segmentWord) {
+        return Memory.getLong(address(segmentWord) + HASH_PREFIX_OFFSET);
     }
 
     /// Passes the address of every record to the consumer, in no particular order. Records may be freed meanwhile, but
     /// the segment must not change.
-    static void forEachRecord(long segment, LongConsumer records) {
-        long first = bucketAddress(segment, 0);
-        long end = first + totalBucketBytes(bucketCount(segment));
-        for (long at = first; at < end; at += 8) {
-            long record = record(Memory.getLong(at));
-            if (record != 0) {
-                records.accept(record);
+    static void forEachRecord(long segmentWord, LongConsumer recordConsumer) {
+        long firstCellAddress = bucketAddress(segmentWord, 0);
+        long cellsEndAddress = firstCellAddress + totalBucketBytes(bucketCount(segmentWord));
+        for (long cellAddress = firstCellAddress; cellAddress < cellsEndAddress; cellAddress += 8) {
+            long recordAddress = record(Memory.getLong(cellAddress));
+            if (recordAddress != 0) {
+                recordConsumer.accept(recordAddress);
             }
         }
     }
 
     /// The first hash position after the segment, 0 if it is the last.
-    static long endPosition(long segment) {
-        int depth = depth(segment);
-        return depth == 0 ? 0 : hashPrefix(segment) + (1L << (64 - depth));
+    static long endPosition(long segmentWord) {
+        int depth = depth(segmentWord);
+        return depth == 0 ? 0 : hashPrefix(segmentWord) + (1L << (64 - depth));
     }
 
     /// The hash position at which a tag begins.
-    static long positionOfTag(long segment, long tag) {
-        return hashPrefix(segment) + (tag << (TAG_SHIFT - depth(segment)));
+    static long positionOfTag(long segmentWord, long tag) {
+        return hashPrefix(segmentWord) + (tag << (TAG_SHIFT - depth(segmentWord)));
     }
 
     /// The most records in a segment with this many buckets.
-    static int capacity(int buckets) {
-        return buckets * RECORDS_PER_BUCKET_MAX;
+    static int capacity(int bucketCount) {
+        return bucketCount * RECORDS_PER_BUCKET_MAX;
     }
 
-    /// The least number of buckets for `count` records, rounded up to fill a block of memory.
-    static int bucketsFor(int count) {
-        int buckets = Math.max(1, (count + RECORDS_PER_BUCKET_MAX - 1) / RECORDS_PER_BUCKET_MAX);
+    /// The least number of buckets for `recordCount` records, rounded up to fill a block of memory.
+    static int bucketsFor(int recordCount) {
+        int buckets = Math.max(1, (recordCount + RECORDS_PER_BUCKET_MAX - 1) / RECORDS_PER_BUCKET_MAX);
         long bytes = bytesForBuckets(buckets);
-        long rounded = SizeClass.roundUpToBlockBytes(bytes);
-        return (int) ((rounded - HEADER_BYTES) / BUCKET_BYTES);
+        long roundedBytes = SizeClass.roundUpToBlockBytes(bytes);
+        return (int) ((roundedBytes - HEADER_BYTES) / BUCKET_BYTES);
     }
 
     /// The tag of a hash in this segment. For a scan position, this is the lowest tag of the keys at or after that
     /// position.
-    static long tagOfHash(long segment, long hash) {
-        return (hash << depth(segment)) >>> TAG_SHIFT;
+    static long tagOfHash(long segmentWord, long hash) {
+        return (hash << depth(segmentWord)) >>> TAG_SHIFT;
     }
 
     static long tagOfEntry(long entry) {
@@ -188,112 +189,112 @@ final class Segment {
         return entry & ADDRESS_MASK;
     }
 
-    static long encodeEntry(long tag, long record) {
-        return (tag << TAG_SHIFT) | record;
+    static long encodeEntry(long tag, long recordAddress) {
+        return (tag << TAG_SHIFT) | recordAddress;
     }
 
     /// The index of a tag's home bucket.
-    static int homeBucket(long tag, int buckets) {
-        return (int) ((tag * buckets) >>> 16);
+    static int homeBucket(long tag, int bucketCount) {
+        return (int) ((tag * bucketCount) >>> 16);
     }
 
     /// The lowest tag that has this bucket as its home bucket; 65536 for the bucket after the last.
-    static long firstTag(int bucket, int buckets) {
-        return (((long) bucket << 16) + buckets - 1) / buckets;
+    static long firstTag(int bucket, int bucketCount) {
+        return (((long) bucket << 16) + bucketCount - 1) / bucketCount;
     }
 
-    static long bucketAddress(long segment, int bucket) {
-        return address(segment) + HEADER_BYTES + (long) bucket * BUCKET_BYTES;
+    static long bucketAddress(long segmentWord, int bucket) {
+        return address(segmentWord) + HEADER_BYTES + (long) bucket * BUCKET_BYTES;
     }
 
     /// Size of all buckets, which are adjacent, in bytes.
-    static long totalBucketBytes(int buckets) {
-        return (long) buckets * BUCKET_BYTES;
+    static long totalBucketBytes(int bucketCount) {
+        return (long) bucketCount * BUCKET_BYTES;
     }
 
-    static boolean isOverflowed(long bucket) {
-        return (Memory.getLong(bucket) & OVERFLOWED_BIT) != 0;
+    static boolean isOverflowed(long bucketAddress) {
+        return (Memory.getLong(bucketAddress) & OVERFLOWED_BIT) != 0;
     }
 
     /// Changes the address of an entry's record.
-    static void setEntryRecord(long cell, long record) {
-        Memory.putLong(cell, (Memory.getLong(cell) & ~ADDRESS_MASK) | record);
+    static void setEntryRecord(long cellAddress, long recordAddress) {
+        Memory.putLong(cellAddress, (Memory.getLong(cellAddress) & ~ADDRESS_MASK) | recordAddress);
     }
 
     /// Inserts an entry into its home bucket, or into the next one with room. There must be room.
     ///
     /// A marked bucket is full. Copies of a table pass many of them, because they insert in hash order.
-    static void insert(long segment, long tag, long record) {
-        int buckets = bucketCount(segment);
-        int bucket = homeBucket(tag, buckets);
+    static void insert(long segmentWord, long tag, long recordAddress) {
+        int bucketCount = bucketCount(segmentWord);
+        int bucketIndex = homeBucket(tag, bucketCount);
         while (true) {
-            long address = bucketAddress(segment, bucket);
+            long address = bucketAddress(segmentWord, bucketIndex);
             if (!isOverflowed(address)) {
                 for (int i = 0; i < BUCKET_BYTES; i += 8) {
                     if (Memory.getLong(address + i) == 0) {
-                        Memory.putLong(address + i, encodeEntry(tag, record));
+                        Memory.putLong(address + i, encodeEntry(tag, recordAddress));
                         return;
                     }
                 }
                 Memory.putLong(address, Memory.getLong(address) | OVERFLOWED_BIT);
             }
-            bucket = bucket + 1 == buckets ? 0 : bucket + 1;
+            bucketIndex = bucketIndex + 1 == bucketCount ? 0 : bucketIndex + 1;
         }
     }
 
     /// Removes the entry at an address.
-    static void remove(long segment, long cell) {
-        int buckets = bucketCount(segment);
-        int bucket = bucketOf(segment, cell);
-        int home = homeBucket(tagOfEntry(Memory.getLong(cell)), buckets);
-        clearCell(cell);
-        clearOverflowMarks(segment, home, bucket);
-        backfillFreedCell(segment, cell);
+    static void remove(long segmentWord, long cellAddress) {
+        int bucketCount = bucketCount(segmentWord);
+        int bucketIndex = bucketOf(segmentWord, cellAddress);
+        int homeBucketIndex = homeBucket(tagOfEntry(Memory.getLong(cellAddress)), bucketCount);
+        clearCell(cellAddress);
+        clearOverflowMarks(segmentWord, homeBucketIndex, bucketIndex);
+        backfillFreedCell(segmentWord, cellAddress);
     }
 
     /// Fills a freed cell with an entry that had overflowed past its bucket, then fills the cell that this entry
     /// leaves, and so on.
-    private static void backfillFreedCell(long segment, long cell) {
-        long hole = cell;
-        int bucket = bucketOf(segment, hole);
-        while (isOverflowed(bucketAddress(segment, bucket))) {
-            long from = findOverflowedEntry(segment, bucket);
-            long entry = Memory.getLong(from) & ~OVERFLOWED_BIT;
-            Memory.putLong(hole, entry | (Memory.getLong(hole) & OVERFLOWED_BIT));
-            clearCell(from);
-            int holeBucket = bucketOf(segment, from);
-            clearOverflowMarks(segment, bucket, holeBucket);
-            hole = from;
+    private static void backfillFreedCell(long segmentWord, long cellAddress) {
+        long freeCellAddress = cellAddress;
+        int bucket = bucketOf(segmentWord, freeCellAddress);
+        while (isOverflowed(bucketAddress(segmentWord, bucket))) {
+            long movedCellAddress = findOverflowedEntry(segmentWord, bucket);
+            long entry = Memory.getLong(movedCellAddress) & ~OVERFLOWED_BIT;
+            Memory.putLong(freeCellAddress, entry | (Memory.getLong(freeCellAddress) & OVERFLOWED_BIT));
+            clearCell(movedCellAddress);
+            int holeBucket = bucketOf(segmentWord, movedCellAddress);
+            clearOverflowMarks(segmentWord, bucket, holeBucket);
+            freeCellAddress = movedCellAddress;
             bucket = holeBucket;
         }
     }
 
-    /// Clears the overflow mark of each bucket from `from` (inclusive) to `to` (exclusive) if no entry overflows past
-    /// it any more.
-    private static void clearOverflowMarks(long segment, int from, int to) {
-        int buckets = bucketCount(segment);
-        int bucket = to;
-        while (bucket != from) {
-            bucket = bucket == 0 ? buckets - 1 : bucket - 1;
-            long address = bucketAddress(segment, bucket);
-            if (findOverflowedEntry(segment, bucket) == 0) {
+    /// Clears the overflow mark of each bucket from `homeBucketIndex` (inclusive) to `lastBucketIndex` (exclusive)
+    /// if no entry overflows past it any more.
+    private static void clearOverflowMarks(long segmentWord, int homeBucketIndex, int lastBucketIndex) {
+        int bucketCount = bucketCount(segmentWord);
+        int bucket = lastBucketIndex;
+        while (bucket != homeBucketIndex) {
+            bucket = bucket == 0 ? bucketCount - 1 : bucket - 1;
+            long address = bucketAddress(segmentWord, bucket);
+            if (findOverflowedEntry(segmentWord, bucket) == 0) {
                 Memory.putLong(address, Memory.getLong(address) & ~OVERFLOWED_BIT);
             }
         }
     }
 
     /// The address of the nearest entry that has overflowed past this bucket, or 0.
-    private static long findOverflowedEntry(long segment, int passed) {
-        int buckets = bucketCount(segment);
-        int bucket = passed;
-        for (int distance = 1; distance < buckets; distance++) {
-            bucket = bucket + 1 == buckets ? 0 : bucket + 1;
-            long address = bucketAddress(segment, bucket);
+    private static long findOverflowedEntry(long segmentWord, int passedBucketIndex) {
+        int bucketCount = bucketCount(segmentWord);
+        int bucket = passedBucketIndex;
+        for (int distance = 1; distance < bucketCount; distance++) {
+            bucket = bucket + 1 == bucketCount ? 0 : bucket + 1;
+            long address = bucketAddress(segmentWord, bucket);
             for (int i = 0; i < BUCKET_BYTES; i += 8) {
                 long entry = Memory.getLong(address + i);
                 if (record(entry) != 0) {
-                    int fromHome = bucket - homeBucket(tagOfEntry(entry), buckets);
-                    if ((fromHome < 0 ? fromHome + buckets : fromHome) >= distance) {
+                    int distanceFromHome = bucket - homeBucket(tagOfEntry(entry), bucketCount);
+                    if ((distanceFromHome < 0 ? distanceFromHome + bucketCount : distanceFromHome) >= distance) {
                         return address + i;
                     }
                 }
@@ -305,20 +306,20 @@ final class Segment {
         return 0;
     }
 
-    private static int bucketOf(long segment, long cell) {
-        return (int) ((cell - bucketAddress(segment, 0)) / BUCKET_BYTES);
+    private static int bucketOf(long segmentWord, long cellAddress) {
+        return (int) ((cellAddress - bucketAddress(segmentWord, 0)) / BUCKET_BYTES);
     }
 
-    private static void clearCell(long cell) {
-        Memory.putLong(cell, Memory.getLong(cell) & OVERFLOWED_BIT);
+    private static void clearCell(long cellAddress) {
+        Memory.putLong(cellAddress, Memory.getLong(cellAddress) & OVERFLOWED_BIT);
     }
 
     /// The size of a segment in bytes, computed from its word.
-    static long blockBytes(long segment) {
-        return SizeClass.roundUpToBlockBytes(bytesForBuckets(bucketCount(segment)));
+    static long blockBytes(long segmentWord) {
+        return SizeClass.roundUpToBlockBytes(bytesForBuckets(bucketCount(segmentWord)));
     }
 
-    private static long bytesForBuckets(int buckets) {
-        return HEADER_BYTES + (long) buckets * BUCKET_BYTES;
+    private static long bytesForBuckets(int bucketCount) {
+        return HEADER_BYTES + (long) bucketCount * BUCKET_BYTES;
     }
 }

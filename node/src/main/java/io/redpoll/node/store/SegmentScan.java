@@ -30,53 +30,53 @@ final class SegmentScan {
     /// @param visitor receives the address of a record; returns false if the record does not count
     /// @return the position to continue with, 0 at the end
     long scanBatch(long root, long position, int count, LongPredicate visitor) {
-        long next = scanFromHash(root, position << (64 - POSITION_BITS), count, visitor);
-        return next >>> (64 - POSITION_BITS);
+        long nextHash = scanFromHash(root, position << (64 - POSITION_BITS), count, visitor);
+        return nextHash >>> (64 - POSITION_BITS);
     }
 
-    private long scanFromHash(long root, long from, int count, LongPredicate visitor) {
-        long position = from;
+    private long scanFromHash(long root, long startHash, int count, LongPredicate visitor) {
+        long position = startHash;
         do {
-            long word = SegmentedHashTable.segmentAt(root, position);
-            if (word == 0) {
+            long segmentWord = SegmentedHashTable.segmentAt(root, position);
+            if (segmentWord == 0) {
                 return 0;
             }
-            int buckets = Segment.bucketCount(word);
-            long tag = Segment.tagOfHash(word, position);
-            for (int bucket = Segment.homeBucket(tag, buckets); bucket < buckets; bucket++) {
-                visitHomeBucket(word, bucket, tag, visitor);
-                tag = Segment.firstTag(bucket + 1, buckets);
-                if (visitedCount >= count && bucket + 1 < buckets) {
-                    return Segment.positionOfTag(word, tag);
+            int bucketCount = Segment.bucketCount(segmentWord);
+            long tag = Segment.tagOfHash(segmentWord, position);
+            for (int bucket = Segment.homeBucket(tag, bucketCount); bucket < bucketCount; bucket++) {
+                visitHomeBucket(segmentWord, bucket, tag, visitor);
+                tag = Segment.firstTag(bucket + 1, bucketCount);
+                if (visitedCount >= count && bucket + 1 < bucketCount) {
+                    return Segment.positionOfTag(segmentWord, tag);
                 }
             }
-            position = Segment.endPosition(word);
+            position = Segment.endPosition(segmentWord);
         } while (position != 0 && visitedCount < count);
         return position;
     }
 
     /// Visits the records that have this home bucket and a tag of at least `fromTag`. Some of them may be stored in
     /// later buckets.
-    private void visitHomeBucket(long word, int homeBucket, long fromTag, LongPredicate visitor) {
-        int buckets = Segment.bucketCount(word);
+    private void visitHomeBucket(long segmentWord, int homeBucket, long fromTag, LongPredicate visitor) {
+        int bucketCount = Segment.bucketCount(segmentWord);
         int bucket = homeBucket;
-        for (int left = buckets; left > 0; left--) {
-            long address = Segment.bucketAddress(word, bucket);
+        for (int left = bucketCount; left > 0; left--) {
+            long bucketAddress = Segment.bucketAddress(segmentWord, bucket);
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
-                long entry = Memory.getLong(address + i);
-                long record = Segment.record(entry);
+                long entry = Memory.getLong(bucketAddress + i);
+                long recordAddress = Segment.record(entry);
                 long tag = Segment.tagOfEntry(entry);
-                if (record != 0
+                if (recordAddress != 0
                         && tag >= fromTag
-                        && Segment.homeBucket(tag, buckets) == homeBucket
-                        && visitor.test(record)) {
+                        && Segment.homeBucket(tag, bucketCount) == homeBucket
+                        && visitor.test(recordAddress)) {
                     visitedCount++;
                 }
             }
-            if (!Segment.isOverflowed(address)) {
+            if (!Segment.isOverflowed(bucketAddress)) {
                 return;
             }
-            bucket = bucket + 1 == buckets ? 0 : bucket + 1;
+            bucket = bucket + 1 == bucketCount ? 0 : bucket + 1;
         }
     }
 }

@@ -15,13 +15,14 @@ import java.util.function.LongUnaryOperator;
 /// without reading the records. A segment with [Segment#BUCKETS_MAX] is split in two instead, which reads the hashes of
 /// its thousand records; this is the slowest change of a table.
 ///
-/// The caller stores the root, and must update it from [#root()] after each change. Used by one thread at a time.
+/// The caller stores the root, and must update it from [#updatedRoot()] after each change. Used by one thread at a
+/// time.
 final class SegmentedHashTable {
     private final SlabCache cache;
     private final LongUnaryOperator recordHasher;
-    private final long[] entries = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
-    private final long[] hashes = new long[entries.length];
-    private long root;
+    private final long[] entriesBeingSplit = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
+    private final long[] hashesBeingSplit = new long[entriesBeingSplit.length];
+    private long updatedRoot;
     private int initialCapacity = 1;
 
     /// @param recordHasher returns the hash of a record, from its address
@@ -32,14 +33,14 @@ final class SegmentedHashTable {
 
     /// Sets the initial capacity of new tables, in records.
     ///
-    /// @param records at least 1; limited to the size of a segment
-    void setInitialCapacity(int records) {
-        initialCapacity = Math.min(records, Segment.capacity(Segment.BUCKETS_MAX));
+    /// @param recordCount at least 1; limited to the size of a segment
+    void setInitialCapacity(int recordCount) {
+        initialCapacity = Math.min(recordCount, Segment.capacity(Segment.BUCKETS_MAX));
     }
 
     /// The root of the table after the last change.
-    long root() {
-        return root;
+    long updatedRoot() {
+        return updatedRoot;
     }
 
     /// The segment that contains a hash position; 0 if the table is empty.
@@ -49,142 +50,155 @@ final class SegmentedHashTable {
 
     /// The segment for a hash, with room for one more record.
     ///
-    /// @param version the snapshot number for a new segment
-    long segmentWithRoom(long root, long hash, long version) {
-        this.root = root;
+    /// @param snapshotVersion the snapshot number for a new segment
+    long segmentWithRoom(long root, long hash, long snapshotVersion) {
+        this.updatedRoot = root;
         if (root == 0) {
-            this.root = Segment.create(cache, Segment.bucketsFor(initialCapacity), 0, 0, version);
-            return this.root;
+            this.updatedRoot = Segment.create(cache, Segment.bucketsFor(initialCapacity), 0, 0, snapshotVersion);
+            return this.updatedRoot;
         }
         while (true) {
-            long word = segmentAt(this.root, hash);
-            int buckets = Segment.bucketCount(word);
-            int count = Segment.count(word);
-            if (count < Segment.capacity(buckets)) {
-                return word;
+            long segmentWord = segmentAt(this.updatedRoot, hash);
+            int bucketCount = Segment.bucketCount(segmentWord);
+            int count = Segment.count(segmentWord);
+            if (count < Segment.capacity(bucketCount)) {
+                return segmentWord;
             }
-            if (buckets < Segment.BUCKETS_MAX) {
+            if (bucketCount < Segment.BUCKETS_MAX) {
                 return resizeSegment(
-                        word, Math.min(Segment.bucketsFor(count + 1 + (count >>> 3)), Segment.BUCKETS_MAX));
+                        segmentWord, Math.min(Segment.bucketsFor(count + 1 + (count >>> 3)), Segment.BUCKETS_MAX));
             }
-            splitSegment(word);
+            splitSegment(segmentWord);
         }
     }
 
     /// Returns the same segment, or a smaller one that replaces it if it has few records left.
-    long shrinkIfSparse(long root, long segment) {
-        this.root = root;
-        int count = Segment.count(segment);
-        int buckets = Segment.bucketsFor(count + (count >>> 2));
-        return buckets < Segment.bucketCount(segment) >>> 1 ? resizeSegment(segment, buckets) : segment;
+    long shrinkIfSparse(long root, long segmentWord) {
+        this.updatedRoot = root;
+        int count = Segment.count(segmentWord);
+        int neededBucketCount = Segment.bucketsFor(count + (count >>> 2));
+        return neededBucketCount < Segment.bucketCount(segmentWord) >>> 1
+                ? resizeSegment(segmentWord, neededBucketCount)
+                : segmentWord;
     }
 
     /// Copies a segment to one with another number of buckets, and frees the old one.
-    private long resizeSegment(long word, int buckets) {
-        long rebuilt = Segment.create(
-                cache, buckets, Segment.depth(word), Segment.hashPrefix(word), Segment.snapshotVersion(word));
-        long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.totalBucketBytes(Segment.bucketCount(word));
-        for (long at = first; at < end; at += 8) {
-            long entry = Memory.getLong(at);
+    private long resizeSegment(long segmentWord, int bucketCount) {
+        long newSegmentWord = Segment.create(
+                cache,
+                bucketCount,
+                Segment.depth(segmentWord),
+                Segment.hashPrefix(segmentWord),
+                Segment.snapshotVersion(segmentWord));
+        long firstCellAddress = Segment.bucketAddress(segmentWord, 0);
+        long cellsEndAddress = firstCellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+        for (long cellAddress = firstCellAddress; cellAddress < cellsEndAddress; cellAddress += 8) {
+            long entry = Memory.getLong(cellAddress);
             if (Segment.record(entry) != 0) {
-                Segment.insert(rebuilt, Segment.tagOfEntry(entry), Segment.record(entry));
+                Segment.insert(newSegmentWord, Segment.tagOfEntry(entry), Segment.record(entry));
             }
         }
-        Segment.setPartialSnapshotVersion(rebuilt, Segment.partialSnapshotVersion(word));
-        Segment.setCount(rebuilt, Segment.count(word));
-        Segment.inheritExpiry(rebuilt, word);
-        installSegment(rebuilt);
-        Segment.free(cache, word);
-        return rebuilt;
+        Segment.setPartialSnapshotVersion(newSegmentWord, Segment.partialSnapshotVersion(segmentWord));
+        Segment.setCount(newSegmentWord, Segment.count(segmentWord));
+        Segment.inheritExpiry(newSegmentWord, segmentWord);
+        installSegment(newSegmentWord);
+        Segment.free(cache, segmentWord);
+        return newSegmentWord;
     }
 
     /// Splits a segment in two, by one more bit of the hash. The directory is created or doubled if needed.
-    private void splitSegment(long word) {
-        int count = collectEntries(word, entries);
-        int depth = Segment.depth(word);
-        int high = 0;
+    private void splitSegment(long segmentWord) {
+        int count = collectEntries(segmentWord, entriesBeingSplit);
+        int depth = Segment.depth(segmentWord);
+        int upperHalfCount = 0;
         for (int i = 0; i < count; i++) {
-            long hash = recordHasher.applyAsLong(Segment.record(entries[i]));
-            hashes[i] = hash;
-            high += (int) ((hash << depth) >>> 63);
+            long hash = recordHasher.applyAsLong(Segment.record(entriesBeingSplit[i]));
+            hashesBeingSplit[i] = hash;
+            upperHalfCount += (int) ((hash << depth) >>> 63);
         }
-        long prefix = Segment.hashPrefix(word);
-        long version = Segment.snapshotVersion(word);
-        int lowBuckets = Segment.bucketsFor(count - high + 1);
-        int highBuckets = Segment.bucketsFor(high + 1);
+        long prefix = Segment.hashPrefix(segmentWord);
+        long version = Segment.snapshotVersion(segmentWord);
+        int lowBuckets = Segment.bucketsFor(count - upperHalfCount + 1);
+        int highBuckets = Segment.bucketsFor(upperHalfCount + 1);
         long lowWord = Segment.create(cache, Math.min(lowBuckets, Segment.BUCKETS_MAX), depth + 1, prefix, version);
         long highPrefix = prefix | (Long.MIN_VALUE >>> depth);
         long highWord =
                 Segment.create(cache, Math.min(highBuckets, Segment.BUCKETS_MAX), depth + 1, highPrefix, version);
         for (int i = 0; i < count; i++) {
-            long half = (hashes[i] << depth) < 0 ? highWord : lowWord;
-            Segment.insert(half, Segment.tagOfHash(half, hashes[i]), Segment.record(entries[i]));
+            long targetSegmentWord = (hashesBeingSplit[i] << depth) < 0 ? highWord : lowWord;
+            Segment.insert(
+                    targetSegmentWord,
+                    Segment.tagOfHash(targetSegmentWord, hashesBeingSplit[i]),
+                    Segment.record(entriesBeingSplit[i]));
         }
-        Segment.setPartialSnapshotVersion(lowWord, Segment.partialSnapshotVersion(word));
-        Segment.setPartialSnapshotVersion(highWord, Segment.partialSnapshotVersion(word));
-        Segment.setCount(lowWord, count - high);
-        Segment.setCount(highWord, high);
-        Segment.inheritExpiry(lowWord, word);
-        Segment.inheritExpiry(highWord, word);
-        Segment.free(cache, word);
+        Segment.setPartialSnapshotVersion(lowWord, Segment.partialSnapshotVersion(segmentWord));
+        Segment.setPartialSnapshotVersion(highWord, Segment.partialSnapshotVersion(segmentWord));
+        Segment.setCount(lowWord, count - upperHalfCount);
+        Segment.setCount(highWord, upperHalfCount);
+        Segment.inheritExpiry(lowWord, segmentWord);
+        Segment.inheritExpiry(highWord, segmentWord);
+        Segment.free(cache, segmentWord);
 
-        if (!Directory.isDirectory(root)) {
-            root = Directory.createWithTwoSegments(cache, lowWord, highWord);
+        if (!Directory.isDirectory(updatedRoot)) {
+            updatedRoot = Directory.createWithTwoSegments(cache, lowWord, highWord);
             return;
         }
-        if (Directory.depth(root) == depth) {
-            root = Directory.doubleSize(cache, root);
+        if (Directory.depth(updatedRoot) == depth) {
+            updatedRoot = Directory.doubleSize(cache, updatedRoot);
         }
-        Directory.putSegment(root, lowWord);
-        Directory.putSegment(root, highWord);
+        Directory.putSegment(updatedRoot, lowWord);
+        Directory.putSegment(updatedRoot, highWord);
     }
 
     /// Moves the segments and the directory out of regions that are being emptied, starting at a position. Passes
-    /// the address of each entry to `cells`, so that the caller can move each record and update its entry. Ends
-    /// after about `count` blocks.
+    /// the address of each entry to `cellVisitor`, so that the caller can move each record and update its entry.
+    /// Ends after about `blocksMax` blocks.
     ///
     /// @param position hash position; 0 at first
     /// @return the position to continue with, 0 at the end
-    long defrag(BlockMover mover, long root, long position, int count, LongConsumer cells) {
-        this.root = position == 0 && Directory.isDirectory(root) ? Directory.defrag(mover, root) : root;
-        long word = segmentAt(this.root, position);
-        if (position == Segment.hashPrefix(word)) {
-            word = Segment.defrag(mover, word);
-            installSegment(word);
+    long defrag(BlockMover mover, long root, long position, int blocksMax, LongConsumer cellVisitor) {
+        this.updatedRoot = position == 0 && Directory.isDirectory(root) ? Directory.defrag(mover, root) : root;
+        long segmentWord = segmentAt(this.updatedRoot, position);
+        if (position == Segment.hashPrefix(segmentWord)) {
+            segmentWord = Segment.defrag(mover, segmentWord);
+            installSegment(segmentWord);
         }
-        long end = mover.checkedBlockCount() + count;
-        int buckets = Segment.bucketCount(word);
-        for (int bucket = Segment.homeBucket(Segment.tagOfHash(word, position), buckets); bucket < buckets; bucket++) {
-            if (mover.checkedBlockCount() >= end) {
-                return Segment.positionOfTag(word, Segment.firstTag(bucket, buckets));
+        long checkedCountMax = mover.checkedBlockCount() + blocksMax;
+        int bucketCount = Segment.bucketCount(segmentWord);
+        for (int bucket = Segment.homeBucket(Segment.tagOfHash(segmentWord, position), bucketCount);
+                bucket < bucketCount;
+                bucket++) {
+            if (mover.checkedBlockCount() >= checkedCountMax) {
+                return Segment.positionOfTag(segmentWord, Segment.firstTag(bucket, bucketCount));
             }
-            long first = Segment.bucketAddress(word, bucket);
-            for (long cell = first; cell < first + Segment.BUCKET_BYTES; cell += 8) {
-                if (Segment.record(Memory.getLong(cell)) != 0) {
-                    cells.accept(cell);
+            long bucketAddress = Segment.bucketAddress(segmentWord, bucket);
+            for (long cellAddress = bucketAddress;
+                    cellAddress < bucketAddress + Segment.BUCKET_BYTES;
+                    cellAddress += 8) {
+                if (Segment.record(Memory.getLong(cellAddress)) != 0) {
+                    cellVisitor.accept(cellAddress);
                 }
             }
         }
-        return Segment.endPosition(word);
+        return Segment.endPosition(segmentWord);
     }
 
     /// Replaces the segment with the same prefix.
-    private void installSegment(long word) {
-        if (Directory.isDirectory(root)) {
-            Directory.putSegment(root, word);
+    private void installSegment(long segmentWord) {
+        if (Directory.isDirectory(updatedRoot)) {
+            Directory.putSegment(updatedRoot, segmentWord);
         } else {
-            root = word;
+            updatedRoot = segmentWord;
         }
     }
 
     /// Copies a segment's entries into `entries`, without their marks, and returns how many there are.
-    static int collectEntries(long word, long[] entries) {
+    static int collectEntries(long segmentWord, long[] entries) {
         int count = 0;
-        long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.totalBucketBytes(Segment.bucketCount(word));
-        for (long at = first; at < end; at += 8) {
-            long entry = Memory.getLong(at) & ~Segment.OVERFLOWED_BIT;
+        long firstCellAddress = Segment.bucketAddress(segmentWord, 0);
+        long cellsEndAddress = firstCellAddress + Segment.totalBucketBytes(Segment.bucketCount(segmentWord));
+        for (long cellAddress = firstCellAddress; cellAddress < cellsEndAddress; cellAddress += 8) {
+            long entry = Memory.getLong(cellAddress) & ~Segment.OVERFLOWED_BIT;
             if (Segment.record(entry) != 0) {
                 entries[count++] = entry;
             }
@@ -195,26 +209,26 @@ final class SegmentedHashTable {
     /// Picks a random cell of the table and returns its record, or 0 if the cell is empty. Picking among all cells
     /// makes keys in full and in nearly empty buckets equally likely. The table must have records.
     static long randomRecord(long root, SplittableRandom random) {
-        long word = segmentAt(root, random.nextLong());
-        int index = random.nextInt(Segment.bucketCount(word) * Segment.ENTRIES_PER_BUCKET);
-        return Segment.record(Memory.getLong(Segment.bucketAddress(word, 0) + index * 8L));
+        long segmentWord = segmentAt(root, random.nextLong());
+        int index = random.nextInt(Segment.bucketCount(segmentWord) * Segment.ENTRIES_PER_BUCKET);
+        return Segment.record(Memory.getLong(Segment.bucketAddress(segmentWord, 0) + index * 8L));
     }
 
     /// Passes the address of every record to the consumer, in no particular order. Records may be freed meanwhile, but
     /// the table must not change.
-    static void forEachRecord(long root, LongConsumer records) {
-        forEachSegment(root, segment -> Segment.forEachRecord(segment, records));
+    static void forEachRecord(long root, LongConsumer recordConsumer) {
+        forEachSegment(root, segment -> Segment.forEachRecord(segment, recordConsumer));
     }
 
-    static void forEachSegment(long root, LongConsumer segments) {
+    static void forEachSegment(long root, LongConsumer segmentConsumer) {
         if (root == 0) {
             return;
         }
         long position = 0;
         do {
-            long segment = segmentAt(root, position);
-            segments.accept(segment);
-            position = Segment.endPosition(segment);
+            long segmentWord = segmentAt(root, position);
+            segmentConsumer.accept(segmentWord);
+            position = Segment.endPosition(segmentWord);
         } while (position != 0);
     }
 
@@ -225,9 +239,9 @@ final class SegmentedHashTable {
         }
         long position = 0;
         do {
-            long segment = segmentAt(root, position);
-            position = Segment.endPosition(segment);
-            Segment.free(cache, segment);
+            long segmentWord = segmentAt(root, position);
+            position = Segment.endPosition(segmentWord);
+            Segment.free(cache, segmentWord);
         } while (position != 0);
         if (Directory.isDirectory(root)) {
             Directory.free(cache, root);

@@ -20,7 +20,7 @@ public final class SetBuilder implements AutoCloseable {
     private final Sets sets;
     private final ElementIterator elements = new ElementIterator();
     private long headerAddress;
-    private long memberBytes;
+    private long totalMemberBytes;
 
     /// @param sets stores a small result
     SetBuilder(RecordAccess access, SegmentedHashTable segments, Sets sets) {
@@ -32,7 +32,7 @@ public final class SetBuilder implements AutoCloseable {
     }
 
     public SetBuilder startEmpty() {
-        memberBytes = 0;
+        totalMemberBytes = 0;
         headerAddress = cache.allocate(MemberTable.HEADER_BYTES);
         members.create(headerAddress);
         return this;
@@ -44,7 +44,7 @@ public final class SetBuilder implements AutoCloseable {
             return false;
         }
         access.beforeResultGrows(name.length(), 0);
-        memberBytes += name.length();
+        totalMemberBytes += name.length();
         members.add(name, 0, 0);
         return true;
     }
@@ -62,7 +62,7 @@ public final class SetBuilder implements AutoCloseable {
     public void clear() {
         MemberTable.free(cache, headerAddress);
         members.create(headerAddress);
-        memberBytes = 0;
+        totalMemberBytes = 0;
     }
 
     public int count() {
@@ -86,27 +86,27 @@ public final class SetBuilder implements AutoCloseable {
     /// @param event reported if there are members
     public void storeAt(Slice key, Event event) {
         int count = members.count();
-        long before = access.findForWrite(key);
-        int usageMark = before == 0 ? access.usageMark() : KeyRecord.usageMark(before);
-        if (before != 0 && count > 0) {
-            access.reportOverwrite(key, before, Type.SET);
+        long oldRecord = access.findForWrite(key);
+        int usageMark = oldRecord == 0 ? access.usageMark() : KeyRecord.usageMark(oldRecord);
+        if (oldRecord != 0 && count > 0) {
+            access.reportOverwrite(key, oldRecord, Type.SET);
             access.markNextKeyAsReplacement();
         }
-        if (before != 0) {
+        if (oldRecord != 0) {
             table.removeFoundRecord();
         }
         if (count > 0) {
             storeMembers(key);
             KeyRecord.setUsageMark(table.find(key), usageMark);
             access.reportChange(key, event);
-        } else if (before != 0) {
+        } else if (oldRecord != 0) {
             access.reportChange(key, Event.DEL);
         }
     }
 
     /// Stores a large set as it is, and a small one member by member, so that it can be packed.
     private void storeMembers(Slice key) {
-        if (sets.needsTable(members.count()) || memberBytes > PACKABLE_RESULT_BYTES_MAX) {
+        if (sets.needsTable(members.count()) || totalMemberBytes > PACKABLE_RESULT_BYTES_MAX) {
             table.find(key);
             table.createRecord(key, TABLE_KIND, MemberTable.HEADER_BYTES, Strings.NO_EXPIRY);
             Memory.copy(headerAddress, KeyRecord.valueAddress(table.find(key)), MemberTable.HEADER_BYTES);
@@ -114,8 +114,8 @@ public final class SetBuilder implements AutoCloseable {
             return;
         }
         sets.openForWrite(key);
-        for (var all = elements(); all.next(); ) {
-            sets.add(all.elementName());
+        for (var resultMembers = elements(); resultMembers.next(); ) {
+            sets.add(resultMembers.elementName());
         }
     }
 }

@@ -12,7 +12,7 @@ final class SetType implements ValueType {
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         return switch (encoding) {
             case Encoding.INTSET -> "intset";
             case Encoding.TABLE -> "hashtable";
@@ -21,32 +21,32 @@ final class SetType implements ValueType {
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
-        return MemberTable.count(value);
+    public long estimateElements(int encoding, long valueAddress) {
+        return MemberTable.count(valueAddress);
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
-        return MemberTable.count(value);
+    public long estimateBlocks(int encoding, long valueAddress) {
+        return MemberTable.count(valueAddress);
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
-        return MemberTable.estimateBytes(value, samples);
+    public long externalBytes(int encoding, long valueAddress, long sampleCountMax) {
+        return MemberTable.estimateBytes(valueAddress, sampleCountMax);
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {
-        MemberTable.free(cache, value);
+    public void free(SlabCache cache, int encoding, long valueAddress) {
+        MemberTable.free(cache, valueAddress);
     }
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
-        MemberTable.copy(cache, value);
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {
+        MemberTable.copy(cache, valueAddress);
     }
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
-        return mover.moveTable(value, position);
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
+        return mover.moveTable(valueAddress, position);
     }
 }

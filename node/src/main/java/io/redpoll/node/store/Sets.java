@@ -30,13 +30,13 @@ public final class Sets {
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText memberDecoder = new ListpackText();
     private final ListpackSearch listpackSearch = new ListpackSearch(1);
-    private final Slice member = new Slice();
+    private final Slice memberView = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     // The key of the opened set.
     private Slice currentKey = new Slice();
     private long currentRecord;
-    private int kind;
+    private int currentKind;
     private int changeCount;
     private boolean isCleared;
 
@@ -65,22 +65,22 @@ public final class Sets {
         return open(newKey, access.findForWrite(newKey, Type.SET));
     }
 
-    private boolean open(Slice newKey, long found) {
+    private boolean open(Slice newKey, long foundRecord) {
         currentKey = newKey;
         listpackSearch.reset();
-        if (found == 0) {
+        if (foundRecord == 0) {
             currentRecord = 0;
             return false;
         }
-        setRecord(found);
+        setRecord(foundRecord);
         return true;
     }
 
-    private void setRecord(long found) {
-        currentRecord = found;
-        kind = KeyRecord.kind(found);
-        if (kind == TABLE_KIND) {
-            members.open(KeyRecord.valueAddress(found));
+    private void setRecord(long foundRecord) {
+        currentRecord = foundRecord;
+        currentKind = KeyRecord.kind(foundRecord);
+        if (currentKind == TABLE_KIND) {
+            members.open(KeyRecord.valueAddress(foundRecord));
         }
     }
 
@@ -93,20 +93,20 @@ public final class Sets {
         if (currentRecord == 0) {
             return 0;
         }
-        if (kind == TABLE_KIND) {
+        if (currentKind == TABLE_KIND) {
             return members.count();
         }
-        return kind == INTSET_KIND ? Intset.count(valueAddress()) : Listpack.count(valueAddress());
+        return currentKind == INTSET_KIND ? Intset.count(valueAddress()) : Listpack.count(valueAddress());
     }
 
     public boolean has(Slice name) {
         if (currentRecord == 0) {
             return false;
         }
-        if (kind == TABLE_KIND) {
+        if (currentKind == TABLE_KIND) {
             return members.find(name) != 0;
         }
-        return kind == INTSET_KIND
+        return currentKind == INTSET_KIND
                 ? name.isLong() && Intset.has(valueAddress(), name.toLong())
                 : listpackSearch.find(valueAddress(), name) != 0;
     }
@@ -118,11 +118,11 @@ public final class Sets {
 
     /// A random member; all are about equally likely. Valid until the next call. The set must have members.
     public Slice randomMember() {
-        if (kind == TABLE_KIND) {
-            return MemberRecord.name(members.randomRecord(), member);
+        if (currentKind == TABLE_KIND) {
+            return MemberRecord.name(members.randomRecord(), memberView);
         }
         int index = random.nextInt(count());
-        return kind == INTSET_KIND
+        return currentKind == INTSET_KIND
                 ? memberDecoder.ofNumber(Intset.at(valueAddress(), index))
                 : memberDecoder.ofEntry(Listpack.seek(valueAddress(), index));
     }
@@ -133,14 +133,14 @@ public final class Sets {
         if (currentRecord == 0) {
             return 0;
         }
-        if (kind != TABLE_KIND) {
-            for (var all = elements(); all.next(); ) {
-                visitor.accept(all.elementName());
+        if (currentKind != TABLE_KIND) {
+            for (var allMembers = elements(); allMembers.next(); ) {
+                visitor.accept(allMembers.elementName());
             }
             return 0;
         }
         LongPredicate visitRecord = found -> {
-            visitor.accept(MemberRecord.name(found, member));
+            visitor.accept(MemberRecord.name(found, memberView));
             return true;
         };
         return members.scan(cursor, count, visitRecord);
@@ -155,21 +155,22 @@ public final class Sets {
             return false;
         }
         changeCount++;
-        if (kind == INTSET_KIND && !fitsIntset(name)) {
+        if (currentKind == INTSET_KIND && !fitsIntset(name)) {
             convertEncoding(fitsListpack(name) ? LISTPACK_KIND : TABLE_KIND);
-        } else if (kind == LISTPACK_KIND && !fitsListpack(name)) {
+        } else if (currentKind == LISTPACK_KIND && !fitsListpack(name)) {
             convertEncoding(TABLE_KIND);
         }
         insertNewMember(name);
         return true;
     }
 
-    private void createEmptySetFor(Slice first) {
-        int newKind = first.isLong() && access.encodingLimits().intsetEntriesMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
+    private void createEmptySetFor(Slice firstMember) {
+        int newKind =
+                firstMember.isLong() && access.encodingLimits().intsetEntriesMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
         int bytes = newKind == INTSET_KIND ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
         table.createRecord(currentKey, newKind, bytes, Strings.NO_EXPIRY);
         setRecord(table.find(currentKey));
-        if (kind == INTSET_KIND) {
+        if (currentKind == INTSET_KIND) {
             Intset.create(valueAddress());
         } else {
             Listpack.create(valueAddress());
@@ -194,22 +195,22 @@ public final class Sets {
         var limits = access.encodingLimits();
         return count() < limits.setListpackEntriesMax()
                 && name.length() <= limits.setListpackValueBytesMax()
-                && (kind != INTSET_KIND || limits.setListpackValueBytesMax() >= Numbers.LONG_TEXT_BYTES_MAX)
+                && (currentKind != INTSET_KIND || limits.setListpackValueBytesMax() >= Numbers.LONG_TEXT_BYTES_MAX)
                 && Listpack.canGrow(listpackBytesMax(), name.length(), 1);
     }
 
     /// An upper limit for the size of the members in a packed block.
     private long listpackBytesMax() {
-        return kind == INTSET_KIND
+        return currentKind == INTSET_KIND
                 ? Listpack.EMPTY_BYTES + (long) Listpack.ENTRY_OVERHEAD_MAX * count()
                 : Listpack.bytes(valueAddress());
     }
 
     /// Adds a member that is not in the set.
     private void insertNewMember(Slice name) {
-        if (kind == TABLE_KIND) {
+        if (currentKind == TABLE_KIND) {
             members.add(name, 0, 0);
-        } else if (kind == INTSET_KIND) {
+        } else if (currentKind == INTSET_KIND) {
             resizeValue(Intset.bytesAfterAdding(valueAddress(), name.toLong()));
             Intset.add(valueAddress(), name.toLong());
         } else {
@@ -224,22 +225,22 @@ public final class Sets {
     }
 
     private void convertEncoding(int newKind) {
-        int before = kind;
-        int bytes = KeyRecord.valueLength(currentRecord);
-        long copy = cache.allocate(bytes);
-        Memory.copy(valueAddress(), copy, bytes);
+        int oldKind = currentKind;
+        int oldValueBytes = KeyRecord.valueLength(currentRecord);
+        long copyAddress = cache.allocate(oldValueBytes);
+        Memory.copy(valueAddress(), copyAddress, oldValueBytes);
         int newBytes = newKind == TABLE_KIND ? MemberTable.HEADER_BYTES : Listpack.EMPTY_BYTES;
         setRecord(
                 table.replaceRecord(currentRecord, currentKey, newKind, newBytes, KeyRecord.expiresAt(currentRecord)));
-        if (kind == TABLE_KIND) {
+        if (currentKind == TABLE_KIND) {
             members.create(valueAddress());
         } else {
             Listpack.create(valueAddress());
         }
-        for (var all = elements.open(before, copy); all.next(); ) {
-            insertNewMember(all.elementName());
+        for (var oldMembers = elements.open(oldKind, copyAddress); oldMembers.next(); ) {
+            insertNewMember(oldMembers.elementName());
         }
-        cache.free(copy, bytes);
+        cache.free(copyAddress, oldValueBytes);
     }
 
     /// Removes a member of the current set; returns whether it existed. `name` may point into the set's own memory.
@@ -248,10 +249,10 @@ public final class Sets {
             return false;
         }
         changeCount++;
-        if (kind == TABLE_KIND) {
+        if (currentKind == TABLE_KIND) {
             // has() has already located the member.
             members.removeFoundMember();
-        } else if (kind == INTSET_KIND) {
+        } else if (currentKind == INTSET_KIND) {
             Intset.removeAt(valueAddress(), Intset.binarySearch(valueAddress(), name.toLong()));
             resizeValue(Intset.bytes(valueAddress()));
         } else {

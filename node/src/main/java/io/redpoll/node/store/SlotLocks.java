@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 /// held for longer, its holder has usually been suspended by the system, so a wake-up would not be faster either. The
 /// disadvantages: locks are not granted in the order of arrival, and a thread may sleep up to [#SLEEP_NS_MAX] too long.
 public final class SlotLocks {
-    private static final VarHandle LOCK_WORD = MethodHandles.arrayElementVarHandle(int[].class);
+    private static final VarHandle LOCK_WORD_HANDLE = MethodHandles.arrayElementVarHandle(int[].class);
     private static final int FREE = 0;
     private static final int HELD = 1;
     private static final int HELD_FOR_LONG = 2;
@@ -28,8 +28,8 @@ public final class SlotLocks {
     private static final long SLEEP_NS_MIN = 2_000;
     private static final long SLEEP_NS_MAX = 100_000;
     private static final int SLEEPS_PER_YIELD_MAX = 2;
-    private static final long RELEASE_WAIT_STEP_NS = 10_000_000;
-    private static final long OUT_OF_ORDER_STEP_NS = 10_000_000;
+    private static final long CANCEL_CHECK_INTERVAL_NS = 10_000_000;
+    private static final long OUT_OF_ORDER_RETRY_NS = 10_000_000;
 
     /// How long a thread that already holds locks waits for another one before it releases them all and retries.
     /// This keeps a lock that is held for a long time from blocking other slots. The wait is doubled on each retry,
@@ -43,31 +43,31 @@ public final class SlotLocks {
 
     /// How many threads are waiting in [#tryLockOutOfOrder(int, long)]: they need another lock, but cannot release the
     /// ones that they hold.
-    private final AtomicInteger outOfOrderWaiters;
+    private final AtomicInteger outOfOrderWaiterCount;
 
     public SlotLocks() {
         this(HashSlot.COUNT);
     }
 
     /// A smaller set, for tests.
-    SlotLocks(int count) {
-        this(new int[count], HELD, new AtomicInteger());
+    SlotLocks(int slotCount) {
+        this(new int[slotCount], HELD, new AtomicInteger());
     }
 
-    private SlotLocks(int[] lockWords, int stateWrittenOnLock, AtomicInteger outOfOrderWaiters) {
+    private SlotLocks(int[] lockWords, int stateWrittenOnLock, AtomicInteger outOfOrderWaiterCount) {
         this.lockWords = lockWords;
         this.stateWrittenOnLock = stateWrittenOnLock;
-        this.outOfOrderWaiters = outOfOrderWaiters;
+        this.outOfOrderWaiterCount = outOfOrderWaiterCount;
     }
 
     /// Returns a view of the same locks for a thread that may hold them for a long time. Other threads can [detect
     /// this][#isHeldForLong(int)], and need not wait.
     public SlotLocks forLongCommands() {
-        return new SlotLocks(lockWords, HELD_FOR_LONG, outOfOrderWaiters);
+        return new SlotLocks(lockWords, HELD_FOR_LONG, outOfOrderWaiterCount);
     }
 
     public void lock(int slot) {
-        if (!LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)) {
+        if (!LOCK_WORD_HANDLE.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)) {
             spinAndSleepToLock(slot, Long.MAX_VALUE);
         }
     }
@@ -76,27 +76,28 @@ public final class SlotLocks {
     ///
     /// @return whether the lock was taken
     public boolean tryLock(int slot, long waitNs) {
-        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock) || spinAndSleepToLock(slot, waitNs);
+        return LOCK_WORD_HANDLE.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)
+                || spinAndSleepToLock(slot, waitNs);
     }
 
     public boolean tryLock(int slot) {
-        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock);
+        return LOCK_WORD_HANDLE.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock);
     }
 
     /// Marks a lock that the caller holds as [held for long][#isHeldForLong(int)].
     public void markHeldForLong(int slot) {
         assert lockWords[slot] != FREE : "slot " + slot + " is not locked";
-        LOCK_WORD.setRelease(lockWords, slot, HELD_FOR_LONG);
+        LOCK_WORD_HANDLE.setRelease(lockWords, slot, HELD_FOR_LONG);
     }
 
     /// Undoes [#markHeldForLong(int)].
     void markHeldBriefly(int slot) {
-        LOCK_WORD.setRelease(lockWords, slot, HELD);
+        LOCK_WORD_HANDLE.setRelease(lockWords, slot, HELD);
     }
 
     public void unlock(int slot) {
         assert lockWords[slot] != FREE : "slot " + slot + " is not locked";
-        LOCK_WORD.setRelease(lockWords, slot, FREE);
+        LOCK_WORD_HANDLE.setRelease(lockWords, slot, FREE);
     }
 
     /// Takes every lock, in ascending order. Afterwards, no other thread reads or writes the keyspace. If one lock
@@ -146,7 +147,7 @@ public final class SlotLocks {
     /// @param isCancelled asked repeatedly, but only while the lock is [held for long][#isHeldForLong(int)]
     /// @return false if the wait was cancelled
     public boolean awaitCurrentHolder(int slot, BooleanSupplier isCancelled) {
-        while (!tryLock(slot, RELEASE_WAIT_STEP_NS)) {
+        while (!tryLock(slot, CANCEL_CHECK_INTERVAL_NS)) {
             if (isHeldForLong(slot) && isCancelled.getAsBoolean()) {
                 return false;
             }
@@ -183,24 +184,24 @@ public final class SlotLocks {
         if (tryLock(slot)) {
             return true;
         }
-        outOfOrderWaiters.incrementAndGet();
+        outOfOrderWaiterCount.incrementAndGet();
         try {
             // Waits in steps, so that a pause of the whole process (garbage collection) uses up only one of them.
-            for (long waitedNs = 0; waitedNs < waitNs; waitedNs += OUT_OF_ORDER_STEP_NS) {
-                if (tryLock(slot, OUT_OF_ORDER_STEP_NS)) {
+            for (long waitedNs = 0; waitedNs < waitNs; waitedNs += OUT_OF_ORDER_RETRY_NS) {
+                if (tryLock(slot, OUT_OF_ORDER_RETRY_NS)) {
                     return true;
                 }
             }
             return false;
         } finally {
-            outOfOrderWaiters.decrementAndGet();
+            outOfOrderWaiterCount.decrementAndGet();
         }
     }
 
     /// Whether some thread is waiting for a lock out of order. If so, a thread that waits for a lock and is able to
     /// retry must release the locks that it holds.
     public boolean hasOutOfOrderWaiters() {
-        return outOfOrderWaiters.get() > 0;
+        return outOfOrderWaiterCount.get() > 0;
     }
 
     /// Gives the threads that wait for a lock out of order a moment to take it. Called by a thread that has released
@@ -220,20 +221,20 @@ public final class SlotLocks {
 
     /// Whether any thread holds the lock; for assertions.
     public boolean isLocked(int slot) {
-        return (int) LOCK_WORD.getAcquire(lockWords, slot) != FREE;
+        return (int) LOCK_WORD_HANDLE.getAcquire(lockWords, slot) != FREE;
     }
 
     /// Whether the lock is held by a thread that may keep it for a long time.
     public boolean isHeldForLong(int slot) {
-        return (int) LOCK_WORD.getAcquire(lockWords, slot) == HELD_FOR_LONG;
+        return (int) LOCK_WORD_HANDLE.getAcquire(lockWords, slot) == HELD_FOR_LONG;
     }
 
     private boolean spinAndSleepToLock(int slot, long waitNs) {
         long sleepNs = SLEEP_NS_MIN;
         long startedNs = 0;
         for (int spins = 0; ; spins++) {
-            if ((int) LOCK_WORD.getOpaque(lockWords, slot) == FREE
-                    && LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)) {
+            if ((int) LOCK_WORD_HANDLE.getOpaque(lockWords, slot) == FREE
+                    && LOCK_WORD_HANDLE.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)) {
                 return true;
             }
             if (spins < SPINS_BEFORE_SLEEP) {

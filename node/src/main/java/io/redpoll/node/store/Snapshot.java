@@ -17,20 +17,20 @@ import org.jspecify.annotations.Nullable;
 /// The snapshot follows the content of a database through SWAPDB. FLUSHDB passes a small database to the sink first.
 /// A larger one cancels the snapshot, because the sink would need as much memory as the flush should free.
 public final class Snapshot {
-    private static final long FLUSHED_BYTES_MAX = 8 << 20;
+    private static final long BYTES_SAVED_ON_FLUSH_MAX = 8 << 20;
 
     private static final long LOCK_WAIT_NS = 1_000_000;
 
     private final Databases databases;
-    private final SnapshotSink sink;
+    private final SnapshotSink writerThreadSink;
     private final SnapshotSink scanThreadSink;
-    private final long version;
+    private final long snapshotVersion;
 
     // Used only by the thread that runs the snapshot.
     private final RecordExporter scanThreadExporter = new RecordExporter();
-    private int visitedRecords;
-    private int exportedRecords;
-    private int postponedRecords;
+    private int visitedRecordCount;
+    private int exportedRecordCount;
+    private int postponedRecordCount;
 
     /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#saveRemainingRecords()]
     /// has seen it.
@@ -49,20 +49,20 @@ public final class Snapshot {
             currentNumbers = numbersAtStart.clone();
         }
 
-        void swap(int one, int other) {
-            int firstNumberAtStart = numbersAtStart[one];
-            numbersAtStart[one] = numbersAtStart[other];
-            numbersAtStart[other] = firstNumberAtStart;
-            currentNumbers[numbersAtStart[one]] = one;
-            currentNumbers[numbersAtStart[other]] = other;
+        void swap(int firstDatabase, int secondDatabase) {
+            int firstNumberAtStart = numbersAtStart[firstDatabase];
+            numbersAtStart[firstDatabase] = numbersAtStart[secondDatabase];
+            numbersAtStart[secondDatabase] = firstNumberAtStart;
+            currentNumbers[numbersAtStart[firstDatabase]] = firstDatabase;
+            currentNumbers[numbersAtStart[secondDatabase]] = secondDatabase;
         }
     }
 
-    Snapshot(Databases databases, SnapshotSink sink, long version) {
+    Snapshot(Databases databases, SnapshotSink writerThreadSink, long snapshotVersion) {
         this.databases = databases;
-        this.sink = sink;
-        this.scanThreadSink = sink.forScanThread();
-        this.version = version;
+        this.writerThreadSink = writerThreadSink;
+        this.scanThreadSink = writerThreadSink.forScanThread();
+        this.snapshotVersion = snapshotVersion;
     }
 
     /// Passes all remaining records to the sink, slot by slot; takes and releases the slot locks itself. Call it once,
@@ -107,9 +107,9 @@ public final class Snapshot {
 
     /// Needs no lock. After a swap, the content may be elsewhere, so the result is always false.
     private boolean isSlotEmpty(Database database, int slot) {
-        long word = database.tableRoots.get(slot);
+        long tableRoot = database.tableRootsBySlot.get(slot);
         VarHandle.acquireFence();
-        return word == 0 && databaseSwaps == null;
+        return tableRoot == 0 && databaseSwaps == null;
     }
 
     /// Saves a slot. The lock is held for one segment at a time, or for a part of one if its values are large.
@@ -117,7 +117,7 @@ public final class Snapshot {
     /// @param database its number when the snapshot began
     private void saveSlot(int database, int slot, Runnable betweenSteps) {
         long position = 0;
-        boolean atEnd;
+        boolean isSlotComplete;
         do {
             while (!databases.locks().tryLock(slot, LOCK_WAIT_NS)) {
                 betweenSteps.run(); // writers of other slots may be waiting for that
@@ -127,21 +127,21 @@ public final class Snapshot {
             }
             try {
                 var currentSwaps = databaseSwaps;
-                var content =
+                var currentDatabase =
                         databases.getOrCreate(currentSwaps == null ? database : currentSwaps.currentNumbers[database]);
-                long word = SegmentedHashTable.segmentAt(content.tableRoots.get(slot), position);
-                if (word == 0) {
+                long segmentWord = SegmentedHashTable.segmentAt(currentDatabase.tableRootsBySlot.get(slot), position);
+                if (segmentWord == 0) {
                     return;
                 }
-                boolean isComplete = saveSegment(database, word);
-                position = isComplete ? Segment.endPosition(word) : position;
-                atEnd = isComplete && position == 0;
+                boolean isComplete = saveSegment(database, segmentWord);
+                position = isComplete ? Segment.endPosition(segmentWord) : position;
+                isSlotComplete = isComplete && position == 0;
             } finally {
                 databases.locks().unlock(slot);
             }
             betweenSteps.run();
             yieldCarrierThread();
-        } while (!atEnd && !isCancelled);
+        } while (!isSlotComplete && !isCancelled);
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted, and there may be only one carrier
@@ -154,98 +154,99 @@ public final class Snapshot {
     /// Passes the records of a segment that the sink does not have yet, until the sink is full. The slot is locked.
     ///
     /// @return whether the sink has the whole segment
-    private boolean saveSegment(int database, long word) {
-        if (isSegmentDone(word)) {
+    private boolean saveSegment(int database, long segmentWord) {
+        if (isSegmentDone(segmentWord)) {
             return true;
         }
-        boolean isMarked = Segment.partialSnapshotVersion(word) == version;
-        visitedRecords = 0;
-        exportedRecords = 0;
-        postponedRecords = 0;
-        Segment.forEachRecord(word, record -> {
-            boolean isHandedOver = KeyRecord.isInSnapshot(record);
-            boolean isSaved = isMarked && isHandedOver;
-            if (postponedRecords > 0 || (exportedRecords > 0 && scanThreadSink.isFull())) {
-                postponedRecords++;
-                if (isHandedOver && !isSaved) {
+        boolean hasMarksOfThisSnapshot = Segment.partialSnapshotVersion(segmentWord) == snapshotVersion;
+        visitedRecordCount = 0;
+        exportedRecordCount = 0;
+        postponedRecordCount = 0;
+        Segment.forEachRecord(segmentWord, record -> {
+            boolean hasSnapshotMark = KeyRecord.isInSnapshot(record);
+            boolean isSaved = hasMarksOfThisSnapshot && hasSnapshotMark;
+            if (postponedRecordCount > 0 || (exportedRecordCount > 0 && scanThreadSink.isFull())) {
+                postponedRecordCount++;
+                if (hasSnapshotMark && !isSaved) {
                     KeyRecord.setInSnapshot(record, false);
                 }
                 return;
             }
-            visitedRecords++;
-            if (isHandedOver) {
+            visitedRecordCount++;
+            if (hasSnapshotMark) {
                 KeyRecord.setInSnapshot(record, false);
             }
             if (!isSaved) {
-                exportedRecords++;
+                exportedRecordCount++;
                 exportToSinkBySize(database, record, scanThreadExporter, scanThreadSink, scanThreadSink);
             }
         });
-        if (postponedRecords == 0) {
-            Segment.setSnapshotVersion(word, version);
-            Segment.setPartialSnapshotVersion(word, 0);
+        if (postponedRecordCount == 0) {
+            Segment.setSnapshotVersion(segmentWord, snapshotVersion);
+            Segment.setPartialSnapshotVersion(segmentWord, 0);
             return true;
         }
-        Segment.forEachRecord(word, record -> {
-            if (visitedRecords > 0) {
-                visitedRecords--;
+        Segment.forEachRecord(segmentWord, record -> {
+            if (visitedRecordCount > 0) {
+                visitedRecordCount--;
                 KeyRecord.setInSnapshot(record, true);
             }
         });
-        Segment.setPartialSnapshotVersion(word, version);
+        Segment.setPartialSnapshotVersion(segmentWord, snapshotVersion);
         return false;
     }
 
-    private boolean isSegmentDone(long word) {
-        return isCancelled || Segment.snapshotVersion(word) >= version;
+    private boolean isSegmentDone(long segmentWord) {
+        return isCancelled || Segment.snapshotVersion(segmentWord) >= snapshotVersion;
     }
 
     /// Whether the sink already has this record of a segment, or does not need it. The slot is locked.
-    boolean isRecordSaved(long word, long record) {
-        return isSegmentDone(word)
-                || (Segment.partialSnapshotVersion(word) == version && KeyRecord.isInSnapshot(record));
+    boolean isRecordSaved(long segmentWord, long recordAddress) {
+        return isSegmentDone(segmentWord)
+                || (Segment.partialSnapshotVersion(segmentWord) == snapshotVersion
+                        && KeyRecord.isInSnapshot(recordAddress));
     }
 
     /// Passes a record of a segment to the sink, unless the sink already has it. The slot is locked.
     ///
     /// @param database its number now
     /// @param exporter that of the calling thread
-    void saveRecord(int database, long word, long record, RecordExporter exporter) {
-        if (isSegmentDone(word)) {
+    void saveRecord(int database, long segmentWord, long recordAddress, RecordExporter exporter) {
+        if (isSegmentDone(segmentWord)) {
             return;
         }
-        clearStaleMarks(word);
-        if (!KeyRecord.isInSnapshot(record)) {
-            KeyRecord.setInSnapshot(record, true);
+        clearStaleMarks(segmentWord);
+        if (!KeyRecord.isInSnapshot(recordAddress)) {
+            KeyRecord.setInSnapshot(recordAddress, true);
             var currentSwaps = databaseSwaps;
             exportToSinkBySize(
                     currentSwaps == null ? database : currentSwaps.numbersAtStart[database],
-                    record,
+                    recordAddress,
                     exporter,
-                    sink,
-                    sink.forLargeValues());
+                    writerThreadSink,
+                    writerThreadSink.forLargeValues());
         }
     }
 
     private void exportToSinkBySize(
             int database,
-            long record,
+            long recordAddress,
             RecordExporter exporter,
             SnapshotSink smallValueSink,
             SnapshotSink largeValueSink) {
-        if (ValueWork.stepsToCopy(record) > ValueWork.BRIEF_LOCK_HOLD_STEPS_MAX) {
+        if (ValueWork.stepsToCopy(recordAddress) > ValueWork.BRIEF_LOCK_HOLD_STEPS_MAX) {
             databases.runAsLongLockHolder(
-                    exporter.slotOf(record), () -> exporter.export(database, record, largeValueSink));
+                    exporter.slotOf(recordAddress), () -> exporter.export(database, recordAddress, largeValueSink));
         } else {
-            exporter.export(database, record, smallValueSink);
+            exporter.export(database, recordAddress, smallValueSink);
         }
     }
 
     /// Called before two databases are swapped. All slots are locked.
-    void beforeDatabaseSwap(int one, int other) {
-        var before = databaseSwaps;
-        var currentSwaps = before == null ? new Swaps(databases.count()) : before;
-        currentSwaps.swap(one, other);
+    void beforeDatabaseSwap(int firstDatabase, int secondDatabase) {
+        var existingSwaps = databaseSwaps;
+        var currentSwaps = existingSwaps == null ? new Swaps(databases.count()) : existingSwaps;
+        currentSwaps.swap(firstDatabase, secondDatabase);
         databaseSwaps = currentSwaps;
         VarHandle.releaseFence(); // pairs with the fence in isEmpty
     }
@@ -253,13 +254,13 @@ public final class Snapshot {
     /// Called before a database is emptied. All slots are locked.
     void beforeDatabaseFlush(Database database) {
         var exporter = new RecordExporter();
-        long[] leftBytes = {FLUSHED_BYTES_MAX};
+        long[] remainingBudgetBytes = {BYTES_SAVED_ON_FLUSH_MAX};
         for (int slot = 0; slot < HashSlot.COUNT && !isCancelled; slot++) {
-            long root = database.tableRoots.get(slot);
+            long root = database.tableRootsBySlot.get(slot);
             SegmentedHashTable.forEachSegment(root, word -> {
                 if (!isSegmentDone(word)) {
                     Segment.forEachRecord(word, record -> {
-                        if (!isRecordSaved(word, record) && tryDeductRecordBytes(record, leftBytes)) {
+                        if (!isRecordSaved(word, record) && tryDeductRecordBytes(record, remainingBudgetBytes)) {
                             saveRecord(database.number, word, record, exporter);
                         }
                     });
@@ -269,34 +270,34 @@ public final class Snapshot {
     }
 
     /// Deducts the size of a record, or cancels the snapshot if it is larger.
-    private boolean tryDeductRecordBytes(long record, long[] leftBytes) {
-        int kind = KeyRecord.kind(record);
-        long value = KeyRecord.valueAddress(record);
-        leftBytes[0] -= KeyRecord.allocatedBytes(record);
-        if (ExternalValues.isLargerThan(kind, value, leftBytes[0])) {
+    private boolean tryDeductRecordBytes(long recordAddress, long[] remainingBudgetBytes) {
+        int kind = KeyRecord.kind(recordAddress);
+        long valueAddress = KeyRecord.valueAddress(recordAddress);
+        remainingBudgetBytes[0] -= KeyRecord.allocatedBytes(recordAddress);
+        if (ExternalValues.isLargerThan(kind, valueAddress, remainingBudgetBytes[0])) {
             cancel();
             return false;
         }
-        leftBytes[0] -= ExternalValues.externalBytes(kind, value, Long.MAX_VALUE);
+        remainingBudgetBytes[0] -= ExternalValues.externalBytes(kind, valueAddress, Long.MAX_VALUE);
         return true;
     }
 
     /// Marks a record, so that it is not passed to the sink. The slot is locked.
-    void skipRecord(long word, long record) {
-        if (!isSegmentDone(word)) {
-            clearStaleMarks(word);
-            KeyRecord.setInSnapshot(record, true);
+    void skipRecord(long segmentWord, long recordAddress) {
+        if (!isSegmentDone(segmentWord)) {
+            clearStaleMarks(segmentWord);
+            KeyRecord.setInSnapshot(recordAddress, true);
         }
     }
 
     /// Clears marks that are left from a cancelled snapshot.
-    private void clearStaleMarks(long word) {
-        if (Segment.partialSnapshotVersion(word) == version) {
+    private void clearStaleMarks(long segmentWord) {
+        if (Segment.partialSnapshotVersion(segmentWord) == snapshotVersion) {
             return;
         }
-        if (Segment.partialSnapshotVersion(word) != 0) {
-            Segment.forEachRecord(word, record -> KeyRecord.setInSnapshot(record, false));
+        if (Segment.partialSnapshotVersion(segmentWord) != 0) {
+            Segment.forEachRecord(segmentWord, record -> KeyRecord.setInSnapshot(record, false));
         }
-        Segment.setPartialSnapshotVersion(word, version);
+        Segment.setPartialSnapshotVersion(segmentWord, snapshotVersion);
     }
 }

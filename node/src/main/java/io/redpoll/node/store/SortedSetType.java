@@ -13,37 +13,38 @@ final class SortedSetType implements ValueType {
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         return encoding == Encoding.SKIPLIST ? "skiplist" : "listpack";
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
-        return MemberTable.count(value);
+    public long estimateElements(int encoding, long valueAddress) {
+        return MemberTable.count(valueAddress);
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
-        return MemberTable.count(value);
+    public long estimateBlocks(int encoding, long valueAddress) {
+        return MemberTable.count(valueAddress);
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
-        return MemberTable.estimateBytes(value, samples) + CountedTree.allocatedBytes(ScoredTable.treeRoot(value));
+    public long externalBytes(int encoding, long valueAddress, long sampleCount) {
+        return MemberTable.estimateBytes(valueAddress, sampleCount)
+                + CountedTree.allocatedBytes(ScoredTable.treeRoot(valueAddress));
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {
-        ScoredTable.free(cache, value);
+    public void free(SlabCache cache, int encoding, long valueAddress) {
+        ScoredTable.free(cache, valueAddress);
     }
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
-        ScoredTable.copy(cache, value);
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {
+        ScoredTable.copy(cache, valueAddress);
     }
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
-        return mover.moveScoredTable(value, position);
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
+        return mover.moveScoredTable(valueAddress, position);
     }
 }

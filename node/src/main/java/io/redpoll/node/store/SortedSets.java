@@ -19,28 +19,28 @@ import org.jspecify.annotations.Nullable;
 /// A set with few, short members is packed in the key's record; a larger one has a table by name and a tree by score.
 /// Used by one thread, with the slot of the opened key locked. Arguments must not point into the store.
 public final class SortedSets {
-    static final int PACKED_KIND = Encoding.kind(Type.SORTED_SET, Encoding.LISTPACK);
+    static final int LISTPACK_KIND = Encoding.kind(Type.SORTED_SET, Encoding.LISTPACK);
     static final int SKIPLIST_KIND = Encoding.kind(Type.SORTED_SET, Encoding.SKIPLIST);
 
     private final RecordAccess access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final ScoredPack pack = new ScoredPack();
+    private final ScoredPack scoredListpack = new ScoredPack();
     private final ListpackSearch listpackSearch = new ListpackSearch(2);
-    private final ScoredTable members;
+    private final ScoredTable scoredTable;
     private final ScoredSources sources;
-    private final ScoredResult result;
+    private final ScoredResult resultBuilder;
     private final Slice memberView = new Slice();
 
     // The key of the opened sorted set.
     private Slice currentKey = new Slice();
-    private long currentRecord;
-    private boolean isPacked;
+    private long currentRecordAddress;
+    private boolean isListpack;
     private int changeCount;
 
     // The current position of an iteration: in the packed block or in the tree.
     private final TreeCursor cursor = new TreeCursor();
-    private long currentEntry;
+    private long currentEntryAddress;
     private long startRank;
     private boolean isBackwards;
     private boolean isIterationStarted;
@@ -50,9 +50,9 @@ public final class SortedSets {
         this.access = access;
         this.table = access.table();
         this.cache = access.cache();
-        this.members = new ScoredTable(cache, segments);
+        this.scoredTable = new ScoredTable(cache, segments);
         this.sources = new ScoredSources(access, segments, sets);
-        this.result = new ScoredResult(access, segments);
+        this.resultBuilder = new ScoredResult(access, segments);
     }
 
     /// An empty list of sources. It is independent of the opened sorted set.
@@ -62,7 +62,7 @@ public final class SortedSets {
 
     /// An empty result, which the caller must close. It is independent of the opened sorted set until it is stored.
     public ScoredResult beginResult() {
-        return result.startEmpty();
+        return resultBuilder.startEmpty();
     }
 
     /// Opens the sorted set at a key for reading.
@@ -82,71 +82,73 @@ public final class SortedSets {
         return open(newKey, access.findForWrite(newKey, Type.SORTED_SET));
     }
 
-    private boolean open(Slice newKey, long foundRecord) {
+    private boolean open(Slice newKey, long recordAddress) {
         currentKey = newKey;
-        currentRecord = foundRecord;
+        currentRecordAddress = recordAddress;
         listpackSearch.reset();
-        if (foundRecord == 0) {
+        if (recordAddress == 0) {
             return false;
         }
-        isPacked = KeyRecord.kind(foundRecord) == PACKED_KIND;
-        if (!isPacked) {
-            members.open(KeyRecord.valueAddress(foundRecord));
+        isListpack = KeyRecord.kind(recordAddress) == LISTPACK_KIND;
+        if (!isListpack) {
+            scoredTable.open(KeyRecord.valueAddress(recordAddress));
         }
         return true;
     }
 
     private long valueAddress() {
-        return KeyRecord.valueAddress(currentRecord);
+        return KeyRecord.valueAddress(currentRecordAddress);
     }
 
     public int count() {
-        if (currentRecord == 0) {
+        if (currentRecordAddress == 0) {
             return 0;
         }
-        return isPacked ? ScoredPack.count(valueAddress()) : members.count();
+        return isListpack ? ScoredPack.count(valueAddress()) : scoredTable.count();
     }
 
     /// The member's score, NaN if there is no such member.
-    public double score(Slice name) {
-        if (currentRecord == 0) {
+    public double score(Slice memberName) {
+        if (currentRecordAddress == 0) {
             return Double.NaN;
         }
-        if (isPacked) {
-            long entry = listpackSearch.find(valueAddress(), name);
-            return entry == 0 ? Double.NaN : pack.score(entry);
+        if (isListpack) {
+            long entryAddress = listpackSearch.find(valueAddress(), memberName);
+            return entryAddress == 0 ? Double.NaN : scoredListpack.score(entryAddress);
         }
-        return members.score(name);
+        return scoredTable.score(memberName);
     }
 
     /// The member's rank, −1 if there is no such member.
-    public long rank(Slice name) {
-        if (currentRecord == 0) {
+    public long rank(Slice memberName) {
+        if (currentRecordAddress == 0) {
             return -1;
         }
-        if (isPacked) {
-            long entry = listpackSearch.find(valueAddress(), name);
-            return entry == 0 ? -1 : ScoredPack.rank(valueAddress(), entry);
+        if (isListpack) {
+            long entryAddress = listpackSearch.find(valueAddress(), memberName);
+            return entryAddress == 0 ? -1 : ScoredPack.rank(valueAddress(), entryAddress);
         }
-        return members.rank(name);
+        return scoredTable.rank(memberName);
     }
 
     /// Number of members with a smaller score or, if `orEqual`, with this one.
     public long countScoresBelow(double score, boolean orEqual) {
-        if (currentRecord == 0) {
+        if (currentRecordAddress == 0) {
             return 0;
         }
-        return isPacked
-                ? pack.countScoresBelow(valueAddress(), score, orEqual)
-                : members.countScoresBelow(score, orEqual);
+        return isListpack
+                ? scoredListpack.countScoresBelow(valueAddress(), score, orEqual)
+                : scoredTable.countScoresBelow(score, orEqual);
     }
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
-    public long countNamesBefore(Slice name, boolean orEqual) {
-        if (currentRecord == 0) {
+    public long countNamesBefore(Slice memberName, boolean orEqual) {
+        if (currentRecordAddress == 0) {
             return 0;
         }
-        return isPacked ? pack.countNamesBelow(valueAddress(), name, orEqual) : members.countNamesBelow(name, orEqual);
+        return isListpack
+                ? scoredListpack.countNamesBelow(valueAddress(), memberName, orEqual)
+                : scoredTable.countNamesBelow(memberName, orEqual);
     }
 
     /// Begins an iteration. The first [#next()] goes to the member with this rank, if it exists.
@@ -158,109 +160,110 @@ public final class SortedSets {
 
     /// Continues to the next member of the iteration; false at the end.
     public boolean next() {
-        if (currentRecord == 0) {
+        if (currentRecordAddress == 0) {
             return false;
         }
-        if (!isPacked) {
+        if (!isListpack) {
             return nextInTree();
         }
         if (!isIterationStarted) {
-            currentEntry = startRank < 0 ? 0 : ScoredPack.seek(valueAddress(), startRank);
+            currentEntryAddress = startRank < 0 ? 0 : ScoredPack.seek(valueAddress(), startRank);
             isIterationStarted = true;
-        } else if (currentEntry != 0) {
-            currentEntry =
-                    isBackwards ? ScoredPack.previous(valueAddress(), currentEntry) : ScoredPack.next(currentEntry);
+        } else if (currentEntryAddress != 0) {
+            currentEntryAddress = isBackwards
+                    ? ScoredPack.previous(valueAddress(), currentEntryAddress)
+                    : ScoredPack.next(currentEntryAddress);
         }
-        return currentEntry != 0;
+        return currentEntryAddress != 0;
     }
 
     private boolean nextInTree() {
         if (!isIterationStarted) {
             isIterationStarted = true;
-            return members.seekToRank(startRank, cursor);
+            return scoredTable.seekToRank(startRank, cursor);
         }
         return isBackwards ? cursor.previous() : cursor.next();
     }
 
     /// The current member, valid until the next step.
     public Slice member() {
-        return isPacked ? pack.name(currentEntry) : MemberRecord.name(cursor.item(), memberView);
+        return isListpack ? scoredListpack.name(currentEntryAddress) : MemberRecord.name(cursor.item(), memberView);
     }
 
     public double score() {
-        return isPacked ? pack.score(currentEntry) : MemberTree.score(cursor.item());
+        return isListpack ? scoredListpack.score(currentEntryAddress) : MemberTree.score(cursor.item());
     }
 
     /// The [#score()] as replies have it, if it is stored as text; otherwise null. Valid until the next step.
     public @Nullable Slice scoreText() {
-        return isPacked ? pack.scoreText(currentEntry) : null;
+        return isListpack ? scoredListpack.scoreText(currentEntryAddress) : null;
     }
 
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
     /// 0 means both the start and the end. A packed set is visited completely.
     public long scan(long scanCursor, int count, ScoredMemberVisitor visitor) {
-        if (currentRecord == 0) {
+        if (currentRecordAddress == 0) {
             return 0;
         }
-        if (isPacked) {
+        if (isListpack) {
             beginIteration(0, false);
             while (next()) {
                 visitor.visit(member(), score());
             }
             return 0;
         }
-        return members.scan(scanCursor, count, visitor);
+        return scoredTable.scan(scanCursor, count, visitor);
     }
 
     /// Sets the score of a member of the current set; adds the member if it is new.
-    public void put(Slice name, double score) {
+    public void put(Slice memberName, double score) {
         changeCount++;
-        if (currentRecord == 0) {
+        if (currentRecordAddress == 0) {
             createEmptySortedSet();
         }
-        if (isPacked) {
-            putPacked(name, score);
+        if (isListpack) {
+            putInListpack(memberName, score);
         } else {
-            members.put(name, score);
+            scoredTable.put(memberName, score);
         }
     }
 
     /// Like [#put(Slice, double)], for a member from a file or payload. A repeated one unpacks the set, because any
     /// number of them may follow, and each would parse all scores.
-    public void loadMember(Slice name, double score) {
-        long before = count();
-        put(name, score);
-        if (isPacked && count() == before) {
+    public void loadMember(Slice memberName, double score) {
+        long countBefore = count();
+        put(memberName, score);
+        if (isListpack && count() == countBefore) {
             convertListpackToTable();
         }
     }
 
     private void createEmptySortedSet() {
-        currentRecord = table.createRecord(currentKey, PACKED_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+        currentRecordAddress = table.createRecord(currentKey, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
         table.find(currentKey);
         Listpack.create(valueAddress());
-        isPacked = true;
+        isListpack = true;
     }
 
-    private void putPacked(Slice name, double score) {
-        long entry = listpackSearch.find(valueAddress(), name);
-        boolean staysPacked = entry != 0
-                || fitsListpack(access.encodingLimits(), ScoredPack.count(valueAddress()) + 1L, name.length());
+    private void putInListpack(Slice memberName, double score) {
+        long entryAddress = listpackSearch.find(valueAddress(), memberName);
+        boolean staysPacked = entryAddress != 0
+                || fitsListpack(access.encodingLimits(), ScoredPack.count(valueAddress()) + 1L, memberName.length());
         if (!staysPacked
                 || !Listpack.canGrow(
-                        Listpack.bytes(valueAddress()), name.length() + (long) Doubles.WRITTEN_BYTES_MAX, 2)) {
+                        Listpack.bytes(valueAddress()), memberName.length() + (long) Doubles.WRITTEN_BYTES_MAX, 2)) {
             convertListpackToTable();
-            members.put(name, score);
+            scoredTable.put(memberName, score);
             return;
         }
-        if (entry != 0) {
-            Listpack.remove(valueAddress(), entry, 2);
+        if (entryAddress != 0) {
+            Listpack.remove(valueAddress(), entryAddress, 2);
         }
-        long place = pack.insertionOffset(valueAddress(), name, score);
+        long insertionOffset = scoredListpack.insertionOffset(valueAddress(), memberName, score);
         int bytes = Listpack.bytes(valueAddress());
-        resizeValue(bytes + pack.memberBytes(name, score));
-        pack.insert(valueAddress(), place, name, score);
-        listpackSearch.onNameAdded(name);
+        resizeValue(bytes + scoredListpack.memberBytes(memberName, score));
+        scoredListpack.insert(valueAddress(), insertionOffset, memberName, score);
+        listpackSearch.onNameAdded(memberName);
     }
 
     /// Whether a sorted set with this many members, of at most this many bytes each, is packed.
@@ -269,37 +272,43 @@ public final class SortedSets {
     }
 
     private void resizeValue(int bytes) {
-        currentRecord = table.resizeValue(currentRecord, bytes, false);
+        currentRecordAddress = table.resizeValue(currentRecordAddress, bytes, false);
     }
 
     /// Converts a packed set to a table and a tree.
     private void convertListpackToTable() {
         int bytes = Listpack.bytes(valueAddress());
-        long copy = cache.allocate(bytes);
-        Memory.copy(valueAddress(), copy, bytes);
-        currentRecord = table.replaceRecord(
-                currentRecord, currentKey, SKIPLIST_KIND, ScoredTable.HEADER_BYTES, KeyRecord.expiresAt(currentRecord));
-        isPacked = false;
-        members.create(valueAddress());
-        for (long entry = Listpack.first(copy); entry != 0; entry = ScoredPack.next(entry)) {
-            members.put(pack.name(entry), pack.score(entry));
+        long listpackCopyAddress = cache.allocate(bytes);
+        Memory.copy(valueAddress(), listpackCopyAddress, bytes);
+        currentRecordAddress = table.replaceRecord(
+                currentRecordAddress,
+                currentKey,
+                SKIPLIST_KIND,
+                ScoredTable.HEADER_BYTES,
+                KeyRecord.expiresAt(currentRecordAddress));
+        isListpack = false;
+        scoredTable.create(valueAddress());
+        for (long entryAddress = Listpack.first(listpackCopyAddress);
+                entryAddress != 0;
+                entryAddress = ScoredPack.next(entryAddress)) {
+            scoredTable.put(scoredListpack.name(entryAddress), scoredListpack.score(entryAddress));
         }
-        cache.free(copy, bytes);
+        cache.free(listpackCopyAddress, bytes);
     }
 
     /// Removes a member of the current set; returns whether it existed.
-    public boolean remove(Slice name) {
-        if (currentRecord == 0) {
+    public boolean remove(Slice memberName) {
+        if (currentRecordAddress == 0) {
             return false;
         }
-        if (isPacked) {
-            long entry = listpackSearch.find(valueAddress(), name);
-            if (entry == 0) {
+        if (isListpack) {
+            long entryAddress = listpackSearch.find(valueAddress(), memberName);
+            if (entryAddress == 0) {
                 return false;
             }
-            Listpack.remove(valueAddress(), entry, 2);
+            Listpack.remove(valueAddress(), entryAddress, 2);
             resizeValue(Listpack.bytes(valueAddress()));
-        } else if (!members.remove(name)) {
+        } else if (!scoredTable.remove(memberName)) {
             return false;
         }
         changeCount++;
@@ -314,18 +323,18 @@ public final class SortedSets {
         changeCount += (int) removedCount;
         if (removedCount == count()) {
             removeKey();
-        } else if (isPacked) {
+        } else if (isListpack) {
             Listpack.remove(valueAddress(), ScoredPack.seek(valueAddress(), rank), (int) (2 * removedCount));
             resizeValue(Listpack.bytes(valueAddress()));
         } else {
-            members.removeRange(rank, removedCount);
+            scoredTable.removeRange(rank, removedCount);
         }
     }
 
     private void removeKey() {
         table.find(currentKey);
         table.removeFoundRecord();
-        currentRecord = 0;
+        currentRecordAddress = 0;
     }
 
     /// Completes the changes of the current set: reports them as one event, and removes the key if no member is left.
@@ -336,7 +345,7 @@ public final class SortedSets {
         }
         access.reportChange(currentKey, event);
         if (count() == 0) {
-            if (currentRecord != 0) {
+            if (currentRecordAddress != 0) {
                 removeKey();
             }
             access.reportEvent(currentKey, Event.DEL);

@@ -14,37 +14,37 @@ final class StreamType implements ValueType {
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         return "stream";
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
-        return StreamMemory.estimateBlocks(value) * ENTRIES_PER_CHUNK;
+    public long estimateElements(int encoding, long valueAddress) {
+        return StreamMemory.estimateBlocks(valueAddress) * ENTRIES_PER_CHUNK;
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
-        return StreamMemory.estimateBlocks(value);
+    public long estimateBlocks(int encoding, long valueAddress) {
+        return StreamMemory.estimateBlocks(valueAddress);
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
-        return StreamMemory.bytes(value);
+    public long externalBytes(int encoding, long valueAddress, long sampleCount) {
+        return StreamMemory.bytes(valueAddress);
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {
-        StreamMemory.free(cache, value);
+    public void free(SlabCache cache, int encoding, long valueAddress) {
+        StreamMemory.free(cache, valueAddress);
     }
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
-        StreamMemory.copy(cache, value);
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {
+        StreamMemory.copy(cache, valueAddress);
     }
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
-        return mover.moveStream(value, position);
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
+        return mover.moveStream(valueAddress, position);
     }
 }

@@ -17,7 +17,7 @@ public final class Streams extends StreamEditor {
 
     // The key of the opened stream.
     private Slice currentKey = new Slice();
-    private long currentRecord;
+    private long currentRecordAddress;
     private int changeCount;
 
     Streams(RecordAccess access) {
@@ -43,16 +43,16 @@ public final class Streams extends StreamEditor {
         return open(newKey, access.findForWrite(newKey, Type.STREAM));
     }
 
-    private boolean open(Slice newKey, long foundRecord) {
+    private boolean open(Slice newKey, long recordAddress) {
         currentKey = newKey;
-        currentRecord = foundRecord;
-        return foundRecord != 0;
+        currentRecordAddress = recordAddress;
+        return recordAddress != 0;
     }
 
     /// Creates an empty stream at the opened key, which does not exist.
     public void createEmptyStream() {
         table.createRecord(currentKey, STREAM_KIND, EMPTY_STREAM_BYTES, Strings.NO_EXPIRY);
-        currentRecord = table.find(currentKey);
+        currentRecordAddress = table.find(currentKey);
         writeEmptyStream();
     }
 
@@ -79,11 +79,11 @@ public final class Streams extends StreamEditor {
 
     @Override
     public boolean exists() {
-        return currentRecord != 0;
+        return currentRecordAddress != 0;
     }
 
     @Override
-    public EncodingConfig chunkLimits() {
+    public EncodingConfig encodingLimits() {
         return access.encodingLimits();
     }
 
@@ -98,13 +98,13 @@ public final class Streams extends StreamEditor {
     }
 
     @Override
-    protected long root() {
-        return KeyRecord.valueAddress(currentRecord);
+    protected long rootAddress() {
+        return KeyRecord.valueAddress(currentRecordAddress);
     }
 
     @Override
     protected void resizeValue(long bytes) {
-        currentRecord = table.resizeValue(currentRecord, bytes, false);
+        currentRecordAddress = table.resizeValue(currentRecordAddress, bytes, false);
     }
 
     @Override

@@ -15,39 +15,39 @@ final class StringType implements ValueType {
     }
 
     @Override
-    public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
+    public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
         if (encoding == Encoding.EDITED_STRING) {
             return "raw";
         }
-        if (Numbers.isLong(value, length)) {
+        if (Numbers.isLong(valueAddress, length)) {
             return "int";
         }
         return length <= EMBSTR_BYTES_MAX ? "embstr" : "raw";
     }
 
     @Override
-    public long estimateElements(int encoding, long value) {
+    public long estimateElements(int encoding, long valueAddress) {
         return 0;
     }
 
     @Override
-    public long estimateBlocks(int encoding, long value) {
+    public long estimateBlocks(int encoding, long valueAddress) {
         return 0;
     }
 
     @Override
-    public long externalBytes(int encoding, long value, long samples) {
+    public long externalBytes(int encoding, long valueAddress, long sampleCount) {
         return 0;
     }
 
     @Override
-    public void free(SlabCache cache, int encoding, long value) {}
+    public void free(SlabCache cache, int encoding, long valueAddress) {}
 
     @Override
-    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {}
+    public void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress) {}
 
     @Override
-    public long defrag(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
         return 0;
     }
 }

@@ -32,8 +32,8 @@ public final class Strings {
     /// The value, or null if there is no key. It is valid until the lock is released, or until the next call on this
     /// [Access].
     public @Nullable Slice get(Slice key) {
-        long record = access.read(key, Type.STRING);
-        return record == 0 ? null : KeyRecord.value(record, valueView);
+        long recordAddress = access.read(key, Type.STRING);
+        return recordAddress == 0 ? null : KeyRecord.value(recordAddress, valueView);
     }
 
     /// Sets the value, and replaces one of any type.
@@ -45,25 +45,25 @@ public final class Strings {
 
     /// Like [#set(Slice, Slice, long)], for a command that reports another event.
     public void set(Slice key, Slice value, long expiresAtMs, Event event) {
-        long record = access.findForWrite(key);
+        long recordAddress = access.findForWrite(key);
         long expiresAt = expiresAtMs;
         if (expiresAt == KEEP_EXPIRY) {
-            expiresAt = record == 0 ? NO_EXPIRY : KeyRecord.expiresAt(record);
+            expiresAt = recordAddress == 0 ? NO_EXPIRY : KeyRecord.expiresAt(recordAddress);
         } else if (expiresAt != NO_EXPIRY && expiresAt <= access.nowMs()) {
-            if (record != 0) {
+            if (recordAddress != 0) {
                 table.removeFoundRecord();
                 access.reportChange(key, Event.DEL);
             }
             return;
         }
-        if (record != 0) {
-            access.reportOverwrite(key, record, Type.STRING);
+        if (recordAddress != 0) {
+            access.reportOverwrite(key, recordAddress, Type.STRING);
         }
         int length = value.length();
-        record = record == 0
+        recordAddress = recordAddress == 0
                 ? table.createRecord(key, Type.STRING, length, expiresAt)
-                : table.replaceRecord(record, key, Type.STRING, length, expiresAt);
-        Memory.copy(value.address(), KeyRecord.valueAddress(record), length);
+                : table.replaceRecord(recordAddress, key, Type.STRING, length, expiresAt);
+        Memory.copy(value.address(), KeyRecord.valueAddress(recordAddress), length);
         access.reportChange(key, event);
         if (expiresAtMs >= 0 && event != Event.RESTORE) {
             access.reportEvent(key, Event.EXPIRE);
@@ -72,8 +72,8 @@ public final class Strings {
 
     /// Length of the value in bytes; 0 if there is no key.
     public long length(Slice key) {
-        long record = access.read(key, Type.STRING);
-        return record == 0 ? 0 : KeyRecord.valueLength(record);
+        long recordAddress = access.read(key, Type.STRING);
+        return recordAddress == 0 ? 0 : KeyRecord.valueLength(recordAddress);
     }
 
     /// Adds bytes at the end, and creates the key if needed; the expiry time stays. On average, the time depends only
@@ -81,16 +81,16 @@ public final class Strings {
     ///
     /// @return the new length
     public long append(Slice key, Slice tail) {
-        long record = findForWrite(key);
-        int before = record == 0 ? 0 : KeyRecord.valueLength(record);
-        long length = (long) before + tail.length();
-        if (record == 0) {
-            record = create(key, length);
+        long recordAddress = findForWrite(key);
+        int oldLength = recordAddress == 0 ? 0 : KeyRecord.valueLength(recordAddress);
+        long length = (long) oldLength + tail.length();
+        if (recordAddress == 0) {
+            recordAddress = createStringRecord(key, length);
         } else {
-            record = table.resizeValue(record, length, true);
-            KeyRecord.setKind(record, EDITED_IN_PLACE_KIND);
+            recordAddress = table.resizeValue(recordAddress, length, true);
+            KeyRecord.setKind(recordAddress, EDITED_IN_PLACE_KIND);
         }
-        Memory.copy(tail.address(), KeyRecord.valueAddress(record) + before, tail.length());
+        Memory.copy(tail.address(), KeyRecord.valueAddress(recordAddress) + oldLength, tail.length());
         access.reportChange(key, Event.APPEND);
         return length;
     }
@@ -101,16 +101,17 @@ public final class Strings {
     /// @throws NotAnIntegerException if the value is not a whole number
     /// @throws OverflowException if the sum does not fit
     public long increment(Slice key, long delta) {
-        long record = findForWrite(key);
-        long number = record == 0 ? 0 : parseLong(record);
-        long sum = number + delta;
-        if (((number ^ sum) & (delta ^ sum)) < 0) {
+        long recordAddress = findForWrite(key);
+        long oldValue = recordAddress == 0 ? 0 : parseLong(recordAddress);
+        long sum = oldValue + delta;
+        if (((oldValue ^ sum) & (delta ^ sum)) < 0) {
             throw OverflowException.INSTANCE;
         }
         int length = Numbers.decimalLength(sum);
-        record = record == 0 ? create(key, length) : table.resizeValue(record, length, false);
-        KeyRecord.setKind(record, Type.STRING);
-        Numbers.write(KeyRecord.valueAddress(record), sum);
+        recordAddress =
+                recordAddress == 0 ? createStringRecord(key, length) : table.resizeValue(recordAddress, length, false);
+        KeyRecord.setKind(recordAddress, Type.STRING);
+        Numbers.write(KeyRecord.valueAddress(recordAddress), sum);
         access.reportChange(key, Event.INCRBY);
         return sum;
     }
@@ -119,26 +120,28 @@ public final class Strings {
     /// no bytes to write.
     ///
     /// @return the new length
-    public long setRange(Slice key, long offset, Slice bytes) {
-        long record = findForWrite(key);
-        int before = record == 0 ? 0 : KeyRecord.valueLength(record);
-        if (bytes.isEmpty()) {
-            return before;
+    public long setRange(Slice key, long offset, Slice replacement) {
+        long recordAddress = findForWrite(key);
+        int oldLength = recordAddress == 0 ? 0 : KeyRecord.valueLength(recordAddress);
+        if (replacement.isEmpty()) {
+            return oldLength;
         }
-        long length = Math.max(before, Math.addExact(offset, bytes.length()));
-        record = record == 0 ? create(key, length) : table.resizeValue(record, length, before > 0);
-        KeyRecord.setKind(record, EDITED_IN_PLACE_KIND);
-        long address = KeyRecord.valueAddress(record);
-        if (offset > before) {
-            Memory.fill(address + before, offset - before, (byte) 0);
+        long length = Math.max(oldLength, Math.addExact(offset, replacement.length()));
+        recordAddress = recordAddress == 0
+                ? createStringRecord(key, length)
+                : table.resizeValue(recordAddress, length, oldLength > 0);
+        KeyRecord.setKind(recordAddress, EDITED_IN_PLACE_KIND);
+        long address = KeyRecord.valueAddress(recordAddress);
+        if (offset > oldLength) {
+            Memory.fill(address + oldLength, offset - oldLength, (byte) 0);
         }
-        Memory.copy(bytes.address(), address + offset, bytes.length());
+        Memory.copy(replacement.address(), address + offset, replacement.length());
         access.reportChange(key, Event.SETRANGE);
         return length;
     }
 
     /// Creates a string of that length, at a key that was just not found. The caller must write its bytes.
-    long create(Slice key, long length) {
+    long createStringRecord(Slice key, long length) {
         return table.createRecord(key, Type.STRING, length, NO_EXPIRY);
     }
 
@@ -147,9 +150,9 @@ public final class Strings {
         return access.findForWrite(key, Type.STRING);
     }
 
-    private static long parseLong(long record) {
-        long address = KeyRecord.valueAddress(record);
-        int length = KeyRecord.valueLength(record);
+    private static long parseLong(long recordAddress) {
+        long address = KeyRecord.valueAddress(recordAddress);
+        int length = KeyRecord.valueLength(recordAddress);
         if (!Numbers.isLong(address, length)) {
             throw NotAnIntegerException.INSTANCE;
         }

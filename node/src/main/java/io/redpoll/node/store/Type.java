@@ -17,7 +17,7 @@ public final class Type {
     public static final int HASH = 4;
     public static final int STREAM = 6;
 
-    private static final List<ModuleType> MODULES = List.of(BloomFilterType.INSTANCE);
+    private static final List<ModuleType> MODULE_TYPES = List.of(BloomFilterType.INSTANCE);
 
     /// A record has four bits for the number.
     private static final ValueType[] BY_CODE = new ValueType[16];
@@ -29,7 +29,7 @@ public final class Type {
         BY_CODE[SORTED_SET] = new SortedSetType();
         BY_CODE[HASH] = new HashType();
         BY_CODE[STREAM] = new StreamType();
-        for (var module : MODULES) {
+        for (var module : MODULE_TYPES) {
             assert BY_CODE[module.typeCode()] == null : module.name() + " has the number of another type";
             BY_CODE[module.typeCode()] = new ModuleValueType(module);
         }
@@ -44,7 +44,7 @@ public final class Type {
 
     /// The types that Redis has in modules.
     public static List<ModuleType> moduleTypes() {
-        return MODULES;
+        return MODULE_TYPES;
     }
 
     /// The name for the command TYPE; `none` for [#NONE].

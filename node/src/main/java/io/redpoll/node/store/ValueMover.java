@@ -18,7 +18,7 @@ final class ValueMover {
     private final SegmentedHashTable segments;
     private final MemberTree tree;
     private final ChunkChain chunks;
-    private final StreamMover streams;
+    private final StreamMover streamMover;
     private final LongConsumer memberMover = this::moveMember;
     private final LongConsumer scoredMemberMover = this::moveScoredMember;
     private long scoredTableAddress;
@@ -28,7 +28,7 @@ final class ValueMover {
         this.segments = MemberTable.newSegmentedTable(cache);
         this.tree = new MemberTree(cache);
         this.chunks = new ChunkChain(cache);
-        this.streams = new StreamMover(cache, mover);
+        this.streamMover = new StreamMover(cache, mover);
     }
 
     /// Moves single blocks, for a type whose layout this class does not know.
@@ -36,72 +36,72 @@ final class ValueMover {
         return mover;
     }
 
-    long moveTable(long header, long position) {
-        return moveSegments(header, position, memberMover);
+    long moveTable(long headerAddress, long position) {
+        return moveSegments(headerAddress, position, memberMover);
     }
 
-    private long moveSegments(long header, long position, LongConsumer cellMover) {
-        long root = MemberTable.root(header);
-        if (root == 0) {
+    private long moveSegments(long headerAddress, long position, LongConsumer slotMover) {
+        long rootAddress = MemberTable.root(headerAddress);
+        if (rootAddress == 0) {
             return 0;
         }
-        long next = segments.defrag(mover, root, position, BlockMover.BLOCKS_PER_STEP, cellMover);
-        Memory.putLong(header, segments.root());
-        return next;
+        long nextPosition = segments.defrag(mover, rootAddress, position, BlockMover.BLOCKS_PER_STEP, slotMover);
+        Memory.putLong(headerAddress, segments.updatedRoot());
+        return nextPosition;
     }
 
     /// Moves a part of a sorted set: first the table, then the tree. Even positions refer to the table. Odd positions
     /// refer to the tree, and are 2 × rank + 1.
-    long moveScoredTable(long header, long position) {
+    long moveScoredTable(long headerAddress, long position) {
         if ((position & 1) == 0) {
-            scoredTableAddress = header;
-            long next = moveSegments(header, position, scoredMemberMover);
-            return next == 0 ? 1 : next;
+            scoredTableAddress = headerAddress;
+            long nextPosition = moveSegments(headerAddress, position, scoredMemberMover);
+            return nextPosition == 0 ? 1 : nextPosition;
         }
-        long root = ScoredTable.treeRoot(header);
-        long count = MemberTable.count(header);
+        long rootAddress = ScoredTable.treeRoot(headerAddress);
+        long count = MemberTable.count(headerAddress);
         long rank = position >>> 1;
         for (int leaves = 0; leaves < BlockMover.BLOCKS_PER_STEP && rank < count; leaves++) {
-            root = tree.defragmentPathToRank(mover, root, rank);
+            rootAddress = tree.defragmentPathToRank(mover, rootAddress, rank);
             rank = tree.rankAfterDefragmentedLeaf();
         }
-        ScoredTable.setTreeRoot(header, root);
+        ScoredTable.setTreeRoot(headerAddress, rootAddress);
         return rank < count ? (rank << 1) + 1 : 0;
     }
 
-    long moveChunkChain(long header, int firstChunkIndex) {
-        chunks.open(header, 0, 0);
+    long moveChunkChain(long headerAddress, int firstChunkIndex) {
+        chunks.open(headerAddress, 0, 0);
         return chunks.defragChunks(
                 mover,
                 firstChunkIndex,
                 Math.max(BlockMover.BLOCKS_PER_STEP, firstChunkIndex / SKIPPED_TO_CHECKED_CHUNK_RATIO));
     }
 
-    long moveStream(long root, long position) {
+    long moveStream(long rootAddress, long position) {
         if (position == 0) {
-            streams.beginStream();
+            streamMover.beginStream();
         }
-        return streams.moveNextBlocks(root) ? 1 : 0;
+        return streamMover.moveNextBlocks(rootAddress) ? 1 : 0;
     }
 
-    private void moveMember(long cell) {
-        long record = Segment.record(Memory.getLong(cell));
-        Segment.setEntryRecord(cell, mover.moveIfEvacuating(record, MemberRecord.bytes(record)));
+    private void moveMember(long slotAddress) {
+        long recordAddress = Segment.record(Memory.getLong(slotAddress));
+        Segment.setEntryRecord(slotAddress, mover.moveIfEvacuating(recordAddress, MemberRecord.bytes(recordAddress)));
     }
 
-    private void moveScoredMember(long cell) {
-        long record = Segment.record(Memory.getLong(cell));
-        long bytes = MemberRecord.bytes(record);
-        long copy = mover.copyIfEvacuating(record, bytes);
-        if (copy != record) {
+    private void moveScoredMember(long slotAddress) {
+        long recordAddress = Segment.record(Memory.getLong(slotAddress));
+        long bytes = MemberRecord.bytes(recordAddress);
+        long copyAddress = mover.copyIfEvacuating(recordAddress, bytes);
+        if (copyAddress != recordAddress) {
             tree.replaceItem(
                     ScoredTable.treeRoot(scoredTableAddress),
-                    MemberTree.sortKeyOf(MemberTree.score(record)),
+                    MemberTree.sortKeyOf(MemberTree.score(recordAddress)),
                     0,
-                    record,
-                    copy);
-            Segment.setEntryRecord(cell, copy);
-            mover.freeIfCopied(record, copy, bytes);
+                    recordAddress,
+                    copyAddress);
+            Segment.setEntryRecord(slotAddress, copyAddress);
+            mover.freeIfCopied(recordAddress, copyAddress, bytes);
         }
     }
 }

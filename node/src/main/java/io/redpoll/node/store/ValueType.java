@@ -16,29 +16,29 @@ interface ValueType {
 
     /// Redis's name for the encoding of a value, for OBJECT ENCODING. Called for every encoding.
     ///
-    /// @param length the number of bytes at `value`
-    String encodingName(int encoding, long value, int length, EncodingConfig limits);
+    /// @param length the number of bytes at `valueAddress`
+    String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits);
 
     /// About how many elements an iteration would visit.
-    long estimateElements(int encoding, long value);
+    long estimateElements(int encoding, long valueAddress);
 
     /// About how many blocks there are to free.
-    long estimateBlocks(int encoding, long value);
+    long estimateBlocks(int encoding, long valueAddress);
 
     /// The memory of the blocks.
     ///
-    /// @param samples how many members or chunks to measure; the others are assumed to have the same size
-    long externalBytes(int encoding, long value, long samples);
+    /// @param sampleCount how many members or chunks to measure; the others are assumed to have the same size
+    long externalBytes(int encoding, long valueAddress, long sampleCount);
 
     /// Frees the blocks; the value is invalid afterwards.
-    void free(SlabCache cache, int encoding, long value);
+    void free(SlabCache cache, int encoding, long valueAddress);
 
     /// Completes a deep copy: after the bytes of a value were copied, duplicates everything that they point to.
-    void copyExternalBlocks(SlabCache cache, int encoding, long value);
+    void copyExternalBlocks(SlabCache cache, int encoding, long valueAddress);
 
     /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, for defragmentation.
     ///
-    /// @param position returned by the previous step; 0 at first
+    /// @param resumeCursor returned by the previous step; 0 at first
     /// @return the position to continue with; 0 at the end
-    long defrag(ValueMover mover, int encoding, long value, long position);
+    long defrag(ValueMover mover, int encoding, long valueAddress, long resumeCursor);
 }

@@ -13,19 +13,21 @@ final class ValueWork {
     private ValueWork() {}
 
     /// One step for each element outside the record, and for each 128 bytes in it.
-    static long stepsToRead(long record) {
-        return KeyRecord.valueLength(record) / BYTES_PER_STEP
-                + ExternalValues.estimateElements(KeyRecord.kind(record), KeyRecord.valueAddress(record));
+    static long stepsToRead(long recordAddress) {
+        return KeyRecord.valueLength(recordAddress) / BYTES_PER_STEP
+                + ExternalValues.estimateElements(KeyRecord.kind(recordAddress), KeyRecord.valueAddress(recordAddress));
     }
 
     /// Like [#stepsToRead(long)], but also counts the bytes of the elements.
-    static long stepsToCopy(long record) {
-        long steps = stepsToRead(record);
+    static long stepsToCopy(long recordAddress) {
+        long steps = stepsToRead(recordAddress);
         return steps > BRIEF_LOCK_HOLD_STEPS_MAX
                 ? steps
                 : steps
                         + ExternalValues.externalBytes(
-                                        KeyRecord.kind(record), KeyRecord.valueAddress(record), SAMPLED_ELEMENT_COUNT)
+                                        KeyRecord.kind(recordAddress),
+                                        KeyRecord.valueAddress(recordAddress),
+                                        SAMPLED_ELEMENT_COUNT)
                                 / BYTES_PER_STEP;
     }
 }

@@ -64,7 +64,7 @@ class FilesOfOtherServersTest {
 
         try (var node = start("--appendonly", "yes");
                 var client = new RespClient(node.port())) {
-            assertEquals("[:" + Hashes.EXPIRY_MAX_MS + "]", client.ask("HPEXPIRETIME h FIELDS 1 f"));
+            assertEquals("[:" + Hashes.FIELD_EXPIRY_MS_MAX + "]", client.ask("HPEXPIRETIME h FIELDS 1 f"));
         }
     }
 

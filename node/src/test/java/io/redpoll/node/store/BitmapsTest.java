@@ -105,7 +105,7 @@ class BitmapsTest {
     void bitopAgreesWithTheModel(BitOperation operation) {
         var random = new SplittableRandom(Seed.of(operation.name().hashCode()));
         for (int round = 0; round < 400; round++) {
-            int count = operation == BitOperation.NOT ? 1 : operation.sourcesMin() + random.nextInt(4);
+            int count = operation == BitOperation.NOT ? 1 : operation.sourceKeyCountMin() + random.nextInt(4);
             var sources = new byte[count][];
             var names = new String[count];
             int length = 0;

@@ -60,12 +60,12 @@ class KeyspaceTest {
     @Test
     void keyThatExpiresEarlierWakesTheExpiryThread() {
         var calls = new AtomicInteger();
-        assertEquals(Long.MAX_VALUE, store.keyspace.nextExpiryMs(calls::incrementAndGet));
+        assertEquals(Long.MAX_VALUE, store.keyspace.armAlarmForNextExpiry(calls::incrementAndGet));
         store.set("forever", "1");
         assertEquals(0, calls.get());
         store.set("a", "1", 2_000_000);
         assertEquals(1, calls.get());
-        assertEquals(2_000_000, store.keyspace.nextExpiryMs(calls::incrementAndGet));
+        assertEquals(2_000_000, store.keyspace.armAlarmForNextExpiry(calls::incrementAndGet));
         store.set("b", "1", 3_000_000);
         assertEquals(1, calls.get());
         store.set("c", "1", 1_500_000);
@@ -75,7 +75,7 @@ class KeyspaceTest {
     @Test
     void swappingInAnotherKeyspaceWakesTheExpiryThread() {
         var calls = new AtomicInteger();
-        store.keyspace.nextExpiryMs(calls::incrementAndGet);
+        store.keyspace.armAlarmForNextExpiry(calls::incrementAndGet);
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
         store.keyspace.replaceContentFrom(other, () -> {});
         assertEquals(1, calls.get());
@@ -83,7 +83,7 @@ class KeyspaceTest {
     }
 
     @Test
-    void snapshotAfterASwapSeesTheNewContent() {
+    void snapshotAfterContentReplacementSeesTheNewContent() {
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
         var access = other.openAccess();
         other.beginSnapshot((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})

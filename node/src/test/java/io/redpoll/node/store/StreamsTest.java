@@ -180,10 +180,10 @@ class StreamsTest {
             assertEquals(new ArrayList<>(expected.descendingKeySet()), ids);
             assertEquals(model.entries.containsKey(one), streams.hasEntry(one));
             for (var id : expected.keySet()) {
-                assertTrue(streams.hasEntryAfterLookup(id));
+                assertTrue(streams.seekToEntry(id));
                 var any = random.nextBoolean() ? id.next() : one;
                 if (random.nextInt(4) == 0) {
-                    assertEquals(model.entries.containsKey(any), streams.hasEntryAfterLookup(any));
+                    assertEquals(model.entries.containsKey(any), streams.seekToEntry(any));
                 }
             }
         }

@@ -108,10 +108,10 @@ public final class Listpack {
 
     /// The entry at an index, from 0 or, if negative, from the end; 0 if there is none.
     public static long seek(long listpack, long index) {
-        long left = index;
+        long stepsLeft = index;
         if (index < 0) {
             long entry = last(listpack);
-            while (entry != 0 && ++left < 0) {
+            while (entry != 0 && ++stepsLeft < 0) {
                 entry = previous(listpack, entry);
             }
             return entry;
@@ -123,7 +123,7 @@ public final class Listpack {
             return seek(listpack, index - count(listpack));
         }
         long entry = first(listpack);
-        while (entry != 0 && left-- > 0) {
+        while (entry != 0 && stepsLeft-- > 0) {
             entry = next(entry);
         }
         return entry;
@@ -135,25 +135,25 @@ public final class Listpack {
     }
 
     /// The entry that ends at an address.
-    private static long entryEndingAt(long entry) {
-        long at = entry - 1;
-        long body = 0;
+    private static long entryEndingAt(long endAddress) {
+        long backLengthAddress = endAddress - 1;
+        long bodyBytes = 0;
         int shift = 0;
         while (true) {
-            int value = Memory.getByte(at);
-            body |= (long) (value & 127) << shift;
-            if (value >= 0) {
-                return at - body;
+            int backLengthByte = Memory.getByte(backLengthAddress);
+            bodyBytes |= (long) (backLengthByte & 127) << shift;
+            if (backLengthByte >= 0) {
+                return backLengthAddress - bodyBytes;
             }
             shift += 7;
-            at--;
+            backLengthAddress--;
         }
     }
 
     /// Size of an entry in bytes, including the reverse length.
     public static int storedEntryBytes(long entry) {
-        int body = entryBodyBytes(entry);
-        return body + BackLength.bytes(body);
+        int bodyBytes = entryBodyBytes(entry);
+        return bodyBytes + BackLength.bytes(bodyBytes);
     }
 
     private static int entryBodyBytes(long entry) {
@@ -233,16 +233,16 @@ public final class Listpack {
                 && Memory.equal(entry + entryBodyBytes(entry) - length, value.address(), length);
     }
 
-    /// The first entry that is equal to a value, checking every `step`-th entry; 0 if there is none.
-    public static long find(long from, Slice value, int step) {
+    /// The first entry that is equal to a value, checking every `entryStride`-th entry; 0 if there is none.
+    public static long find(long firstEntryAddress, Slice value, int entryStride) {
         boolean isLong = value.isLong();
         long number = isLong ? value.toLong() : 0;
-        long entry = from;
+        long entry = firstEntryAddress;
         while (entry != 0) {
             if (isNumber(entry) ? isLong && number(entry) == number : !isLong && entryEquals(entry, value)) {
                 return entry;
             }
-            for (int i = 0; i < step && entry != 0; i++) {
+            for (int i = 0; i < entryStride && entry != 0; i++) {
                 entry = next(entry);
             }
         }
@@ -251,14 +251,14 @@ public final class Listpack {
 
     /// The size of an entry with this value, in bytes.
     public static int entryBytesFor(Slice value) {
-        int body = value.isLong() ? numberBytes(value.toLong()) : stringBytes(value.length());
-        return body + BackLength.bytes(body);
+        int bodyBytes = value.isLong() ? numberBytes(value.toLong()) : stringBytes(value.length());
+        return bodyBytes + BackLength.bytes(bodyBytes);
     }
 
     /// The size of an entry with this number, in bytes.
     public static int entryBytesFor(long number) {
-        int body = numberBytes(number);
-        return body + BackLength.bytes(body);
+        int bodyBytes = numberBytes(number);
+        return bodyBytes + BackLength.bytes(bodyBytes);
     }
 
     private static int numberBytes(long number) {
@@ -292,18 +292,18 @@ public final class Listpack {
 
     /// Inserts a value before an entry, or at [#entriesEndAddress(long)]. The block must have
     /// [#entryBytesFor(Slice)] free bytes.
-    public static void insert(long listpack, long at, Slice value) {
+    public static void insert(long listpack, long targetAddress, Slice value) {
         int bytes = entryBytesFor(value);
-        openGap(listpack, at, bytes);
-        writeEntry(at, value);
+        openGap(listpack, targetAddress, bytes);
+        writeEntry(targetAddress, value);
         addToCount(listpack, 1);
     }
 
     /// Like [#insert(long, long, Slice)], for a number.
-    public static void insert(long listpack, long at, long number) {
+    public static void insert(long listpack, long targetAddress, long number) {
         int bytes = entryBytesFor(number);
-        openGap(listpack, at, bytes);
-        writeNumberEntry(at, number);
+        openGap(listpack, targetAddress, bytes);
+        writeNumberEntry(targetAddress, number);
         addToCount(listpack, 1);
     }
 
@@ -320,14 +320,14 @@ public final class Listpack {
     }
 
     /// Removes entries, which must exist.
-    public static void remove(long listpack, long from, int count) {
-        long to = from;
+    public static void remove(long listpack, long firstEntryAddress, int count) {
+        long removedEndAddress = firstEntryAddress;
         for (int i = 0; i < count; i++) {
-            to += storedEntryBytes(to);
+            removedEndAddress += storedEntryBytes(removedEndAddress);
         }
-        long end = listpack + bytes(listpack);
-        Memory.move(to, from, end - to);
-        Memory.putInt(listpack, (int) (bytes(listpack) - (to - from)));
+        long endAddress = listpack + bytes(listpack);
+        Memory.move(removedEndAddress, firstEntryAddress, endAddress - removedEndAddress);
+        Memory.putInt(listpack, (int) (bytes(listpack) - (removedEndAddress - firstEntryAddress)));
         addToCount(listpack, -count);
     }
 
@@ -339,12 +339,12 @@ public final class Listpack {
         int bytes = entryBytesFor(value);
         int bytesBefore = bytes(listpack);
         short count = Memory.getShort(listpack + COUNT_OFFSET);
-        long moved = listpack - bytes;
-        Memory.putInt(moved, bytesBefore + bytes);
-        Memory.putShort(moved + COUNT_OFFSET, count);
-        writeEntry(entriesStartAddress(moved), value);
-        addToCount(moved, 1);
-        return moved;
+        long newListpackAddress = listpack - bytes;
+        Memory.putInt(newListpackAddress, bytesBefore + bytes);
+        Memory.putShort(newListpackAddress + COUNT_OFFSET, count);
+        writeEntry(entriesStartAddress(newListpackAddress), value);
+        addToCount(newListpackAddress, 1);
+        return newListpackAddress;
     }
 
     /// Removes `count` entries from the front without moving the others. These entries must exist.
@@ -353,43 +353,46 @@ public final class Listpack {
     public static long removeFirst(long listpack, int count) {
         int bytesBefore = bytes(listpack);
         short countBefore = Memory.getShort(listpack + COUNT_OFFSET);
-        long first = entriesStartAddress(listpack);
+        long firstKeptAddress = entriesStartAddress(listpack);
         for (int i = 0; i < count; i++) {
-            first += storedEntryBytes(first);
+            firstKeptAddress += storedEntryBytes(firstKeptAddress);
         }
-        long moved = first - HEADER_BYTES;
-        Memory.putInt(moved, (int) (bytesBefore - (moved - listpack)));
-        Memory.putShort(moved + COUNT_OFFSET, countBefore);
-        addToCount(moved, -count);
-        return moved;
+        long newListpackAddress = firstKeptAddress - HEADER_BYTES;
+        Memory.putInt(newListpackAddress, (int) (bytesBefore - (newListpackAddress - listpack)));
+        Memory.putShort(newListpackAddress + COUNT_OFFSET, countBefore);
+        addToCount(newListpackAddress, -count);
+        return newListpackAddress;
     }
 
     /// The size of a new block that holds this entry and all later ones.
-    public static int bytesFrom(long listpack, long entry) {
+    public static int tailListpackBytes(long listpack, long entry) {
         return (int) (listpack + bytes(listpack) - entry) + HEADER_BYTES;
     }
 
-    /// Moves this entry and all later ones to a new block, whose size must be [#bytesFrom(long, long)].
-    public static void split(long listpack, long from, long target) {
-        int kept = 0;
-        for (long entry = entriesStartAddress(listpack); entry != from; entry += storedEntryBytes(entry)) {
-            kept++;
+    /// Moves this entry and all later ones to a new block, whose size must be [#tailListpackBytes(long, long)].
+    public static void split(long listpack, long firstEntryAddress, long tailListpackAddress) {
+        int keptCount = 0;
+        for (long entry = entriesStartAddress(listpack); entry != firstEntryAddress; entry += storedEntryBytes(entry)) {
+            keptCount++;
         }
-        int moved = count(listpack) - kept;
-        int bytes = bytesFrom(listpack, from);
-        Memory.copy(from, entriesStartAddress(target), bytes - HEADER_BYTES);
-        Memory.putInt(target, bytes);
-        putCount(target, moved);
-        Memory.putByte(from, (byte) END_MARKER);
-        Memory.putInt(listpack, (int) (from + 1 - listpack));
-        putCount(listpack, kept);
+        int movedCount = count(listpack) - keptCount;
+        int bytes = tailListpackBytes(listpack, firstEntryAddress);
+        Memory.copy(firstEntryAddress, entriesStartAddress(tailListpackAddress), bytes - HEADER_BYTES);
+        Memory.putInt(tailListpackAddress, bytes);
+        putCount(tailListpackAddress, movedCount);
+        Memory.putByte(firstEntryAddress, (byte) END_MARKER);
+        Memory.putInt(listpack, (int) (firstEntryAddress + 1 - listpack));
+        putCount(listpack, keptCount);
     }
 
     /// Appends all entries of another block. This one must have enough free bytes.
-    public static void appendAll(long listpack, long other) {
-        int count = count(listpack) + count(other);
-        Memory.copy(entriesStartAddress(other), entriesEndAddress(listpack), bytes(other) - HEADER_BYTES);
-        Memory.putInt(listpack, bytes(listpack) + bytes(other) - EMPTY_BYTES);
+    public static void appendAll(long listpack, long appendedListpack) {
+        int count = count(listpack) + count(appendedListpack);
+        Memory.copy(
+                entriesStartAddress(appendedListpack),
+                entriesEndAddress(listpack),
+                bytes(appendedListpack) - HEADER_BYTES);
+        Memory.putInt(listpack, bytes(listpack) + bytes(appendedListpack) - EMPTY_BYTES);
         putCount(listpack, count);
     }
 
@@ -398,84 +401,84 @@ public final class Listpack {
     }
 
     private static void resizeEntry(long listpack, long entry, int bytes) {
-        int before = storedEntryBytes(entry);
-        if (before != bytes) {
-            long end = listpack + bytes(listpack);
-            Memory.move(entry + before, entry + bytes, end - entry - before);
-            Memory.putInt(listpack, bytes(listpack) + bytes - before);
+        int oldEntryBytes = storedEntryBytes(entry);
+        if (oldEntryBytes != bytes) {
+            long endAddress = listpack + bytes(listpack);
+            Memory.move(entry + oldEntryBytes, entry + bytes, endAddress - entry - oldEntryBytes);
+            Memory.putInt(listpack, bytes(listpack) + bytes - oldEntryBytes);
         }
     }
 
-    private static void openGap(long listpack, long at, int bytes) {
+    private static void openGap(long listpack, long targetAddress, int bytes) {
         assert bytes(listpack) + (long) bytes <= Integer.MAX_VALUE : "a packed block becomes too long";
-        long end = listpack + bytes(listpack);
-        Memory.move(at, at + bytes, end - at);
+        long endAddress = listpack + bytes(listpack);
+        Memory.move(targetAddress, targetAddress + bytes, endAddress - targetAddress);
         Memory.putInt(listpack, bytes(listpack) + bytes);
     }
 
-    /// Adds `change` to the number of entries in the header. Once the header says "unknown" (65535), it is not changed
-    /// here.
-    private static void addToCount(long listpack, int change) {
+    /// Adds `countDelta` to the number of entries in the header. Once the header says "unknown" (65535), it is not
+    /// changed here.
+    private static void addToCount(long listpack, int countDelta) {
         int count = Memory.getShort(listpack + COUNT_OFFSET) & 0xffff;
         if (count != COUNT_UNKNOWN) {
-            count = Math.min(count + change, COUNT_UNKNOWN);
+            count = Math.min(count + countDelta, COUNT_UNKNOWN);
             Memory.putShort(listpack + COUNT_OFFSET, (short) count);
         }
     }
 
-    private static void writeEntry(long at, Slice value) {
+    private static void writeEntry(long targetAddress, Slice value) {
         if (value.isLong()) {
-            writeNumberEntry(at, value.toLong());
+            writeNumberEntry(targetAddress, value.toLong());
             return;
         }
         int length = value.length();
-        long body = at;
+        long writeAddress = targetAddress;
         if (length < 64) {
-            Memory.putByte(body++, (byte) (0x80 | length));
+            Memory.putByte(writeAddress++, (byte) (0x80 | length));
         } else if (length < 4096) {
-            Memory.putByte(body++, (byte) (0xe0 | (length >>> 8)));
-            Memory.putByte(body++, (byte) length);
+            Memory.putByte(writeAddress++, (byte) (0xe0 | (length >>> 8)));
+            Memory.putByte(writeAddress++, (byte) length);
         } else {
-            Memory.putByte(body, (byte) STRING_32);
-            Memory.putInt(body + 1, length);
-            body += 5;
+            Memory.putByte(writeAddress, (byte) STRING_32);
+            Memory.putInt(writeAddress + 1, length);
+            writeAddress += 5;
         }
-        Memory.copy(value.address(), body, length);
-        writeBackLength(body + length, (int) (body + length - at));
+        Memory.copy(value.address(), writeAddress, length);
+        writeBackLength(writeAddress + length, (int) (writeAddress + length - targetAddress));
     }
 
-    private static void writeNumberEntry(long at, long number) {
+    private static void writeNumberEntry(long targetAddress, long number) {
         int bytes = numberBytes(number);
         switch (bytes) {
-            case 1 -> Memory.putByte(at, (byte) number);
+            case 1 -> Memory.putByte(targetAddress, (byte) number);
             case 2 -> {
-                Memory.putByte(at, (byte) (0xc0 | ((number >>> 8) & 31)));
-                Memory.putByte(at + 1, (byte) number);
+                Memory.putByte(targetAddress, (byte) (0xc0 | ((number >>> 8) & 31)));
+                Memory.putByte(targetAddress + 1, (byte) number);
             }
             case 3 -> {
-                Memory.putByte(at, (byte) INT_16);
-                Memory.putShort(at + 1, (short) number);
+                Memory.putByte(targetAddress, (byte) INT_16);
+                Memory.putShort(targetAddress + 1, (short) number);
             }
-            case 4 -> Memory.putInt(at, INT_24 | ((int) number << 8));
+            case 4 -> Memory.putInt(targetAddress, INT_24 | ((int) number << 8));
             case 5 -> {
-                Memory.putByte(at, (byte) INT_32);
-                Memory.putInt(at + 1, (int) number);
+                Memory.putByte(targetAddress, (byte) INT_32);
+                Memory.putInt(targetAddress + 1, (int) number);
             }
             default -> {
-                Memory.putByte(at, (byte) INT_64);
-                Memory.putLong(at + 1, number);
+                Memory.putByte(targetAddress, (byte) INT_64);
+                Memory.putLong(targetAddress + 1, number);
             }
         }
-        writeBackLength(at + bytes, bytes);
+        writeBackLength(targetAddress + bytes, bytes);
     }
 
     /// Writes the reverse length: seven bits in each byte, the lowest ones last. The highest bit of a byte says that
     /// there is another one before it.
-    private static void writeBackLength(long at, int bodyBytes) {
+    private static void writeBackLength(long targetAddress, int bodyBytes) {
         int bytes = BackLength.bytes(bodyBytes);
         for (int i = 0; i < bytes; i++) {
-            int part = (bodyBytes >>> (7 * (bytes - 1 - i))) & 127;
-            Memory.putByte(at + i, (byte) (i == 0 ? part : part | 128));
+            int sevenBitGroup = (bodyBytes >>> (7 * (bytes - 1 - i))) & 127;
+            Memory.putByte(targetAddress + i, (byte) (i == 0 ? sevenBitGroup : sevenBitGroup | 128));
         }
     }
 }

@@ -19,7 +19,7 @@ public final class ListpackSearch {
     private final int entriesPerName;
     private final ListpackText nameDecoder = new ListpackText();
     private final BitSet nameHashFilter = new BitSet();
-    private int misses;
+    private int missCount;
     private boolean hasFilter;
 
     /// @param entriesPerName the number of entries for each name: 2 if a value or a score follows it, otherwise 1
@@ -29,7 +29,7 @@ public final class ListpackSearch {
 
     /// Must be called before another value is searched, or one that another command may have changed.
     public void reset() {
-        misses = 0;
+        missCount = 0;
         hasFilter = false;
     }
 
@@ -45,22 +45,24 @@ public final class ListpackSearch {
         if (hasFilter && !nameHashFilter.get(filterBitOf(name))) {
             return 0;
         }
-        long entry = Listpack.find(Listpack.first(listpack), name, entriesPerName);
-        if (entry == 0
+        long entryAddress = Listpack.find(Listpack.first(listpack), name, entriesPerName);
+        if (entryAddress == 0
                 && !hasFilter
-                && ++misses >= MISSES_BEFORE_FILTER
+                && ++missCount >= MISSES_BEFORE_FILTER
                 && Listpack.count(listpack) >= NAMES_FOR_FILTER_MIN * entriesPerName) {
             buildFilter(listpack);
         }
-        return entry;
+        return entryAddress;
     }
 
     private void buildFilter(long listpack) {
         nameHashFilter.clear();
         int index = 0;
-        for (long entry = Listpack.first(listpack); entry != 0; entry = Listpack.next(entry)) {
+        for (long entryAddress = Listpack.first(listpack);
+                entryAddress != 0;
+                entryAddress = Listpack.next(entryAddress)) {
             if (index++ % entriesPerName == 0) {
-                nameHashFilter.set(filterBitOf(nameDecoder.ofEntry(entry)));
+                nameHashFilter.set(filterBitOf(nameDecoder.ofEntry(entryAddress)));
             }
         }
         hasFilter = true;

@@ -30,148 +30,156 @@ final class AddressList {
 
     private AddressList() {}
 
-    static int count(long list) {
-        return list == 0 ? 0 : Memory.getInt(list);
+    static int count(long listAddress) {
+        return listAddress == 0 ? 0 : Memory.getInt(listAddress);
     }
 
-    static long at(long list, int index) {
-        return Memory.getLong(cellAddress(list, index));
+    static long at(long listAddress, int index) {
+        return Memory.getLong(cellAddress(listAddress, index));
     }
 
     /// Inserts a block at an index from 0 to [#count(long)].
-    static long insert(SlabCache cache, long list, int index, long block) {
-        if (!isPaged(list) && count(list) < BLOCKS_PER_PAGE_MAX) {
-            return insertValue(cache, list, index, block);
+    static long insert(SlabCache cache, long listAddress, int index, long blockAddress) {
+        if (!isPaged(listAddress) && count(listAddress) < BLOCKS_PER_PAGE_MAX) {
+            return insertValue(cache, listAddress, index, blockAddress);
         }
-        long paged = isPaged(list) ? list : createPaged(cache, list);
-        int page = pageOf(paged, index);
-        if (count(page(paged, page)) == BLOCKS_PER_PAGE_MAX) {
-            splitPage(cache, paged, page);
-            page = pageOf(paged, index);
+        long pagedListAddress = isPaged(listAddress) ? listAddress : createPaged(cache, listAddress);
+        int pageIndex = pageIndexOf(pagedListAddress, index);
+        if (count(pageIndex(pagedListAddress, pageIndex)) == BLOCKS_PER_PAGE_MAX) {
+            splitPage(cache, pagedListAddress, pageIndex);
+            pageIndex = pageIndexOf(pagedListAddress, index);
         }
-        setPage(paged, page, insertValue(cache, page(paged, page), index - pageStartIndex(paged, page), block));
-        addToCounts(paged, page, 1);
-        return paged;
+        setPage(
+                pagedListAddress,
+                pageIndex,
+                insertValue(
+                        cache,
+                        pageIndex(pagedListAddress, pageIndex),
+                        index - pageStartIndex(pagedListAddress, pageIndex),
+                        blockAddress));
+        addToCounts(pagedListAddress, pageIndex, 1);
+        return pagedListAddress;
     }
 
     /// Removes the block at an index, without freeing it.
-    static long remove(SlabCache cache, long list, int index) {
-        if (count(list) == 1) {
-            free(cache, list);
+    static long remove(SlabCache cache, long listAddress, int index) {
+        if (count(listAddress) == 1) {
+            free(cache, listAddress);
             return 0;
         }
-        if (!isPaged(list)) {
-            removeValue(list, index);
-            return list;
+        if (!isPaged(listAddress)) {
+            removeValue(listAddress, index);
+            return listAddress;
         }
-        int page = pageOf(list, index);
-        long array = page(list, page);
-        removeValue(array, index - pageStartIndex(list, page));
-        addToCounts(list, page, -1);
-        if (count(array) == 0) {
-            free(cache, array);
-            removeValue(pages(list), page);
-            removeValue(pageStartIndexes(list), page);
+        int pageIndex = pageIndexOf(listAddress, index);
+        long arrayAddress = pageIndex(listAddress, pageIndex);
+        removeValue(arrayAddress, index - pageStartIndex(listAddress, pageIndex));
+        addToCounts(listAddress, pageIndex, -1);
+        if (count(arrayAddress) == 0) {
+            free(cache, arrayAddress);
+            removeValue(pageTableAddress(listAddress), pageIndex);
+            removeValue(pageStartIndexes(listAddress), pageIndex);
         }
-        return list;
+        return listAddress;
     }
 
     /// Moves a list without its pages and blocks, if it is in a region that is being emptied.
-    static long defrag(BlockMover mover, long list) {
-        if (!isPaged(list)) {
-            return list == 0 ? 0 : mover.moveIfEvacuating(list, bytes(list));
+    static long defrag(BlockMover mover, long listAddress) {
+        if (!isPaged(listAddress)) {
+            return listAddress == 0 ? 0 : mover.moveIfEvacuating(listAddress, bytes(listAddress));
         }
-        Memory.putLong(list + PAGES_OFFSET, defrag(mover, pages(list)));
-        Memory.putLong(list + PAGE_STARTS_OFFSET, defrag(mover, pageStartIndexes(list)));
-        return mover.moveIfEvacuating(list, PAGED_HEADER_BYTES);
+        Memory.putLong(listAddress + PAGES_OFFSET, defrag(mover, pageTableAddress(listAddress)));
+        Memory.putLong(listAddress + PAGE_STARTS_OFFSET, defrag(mover, pageStartIndexes(listAddress)));
+        return mover.moveIfEvacuating(listAddress, PAGED_HEADER_BYTES);
     }
 
     /// Like [#defrag(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
-    static long defragBlock(BlockMover mover, long list, int index, long blockBytes) {
-        if (isPaged(list)) {
-            int page = pageOf(list, index);
-            setPage(list, page, defrag(mover, page(list, page)));
+    static long defragBlock(BlockMover mover, long listAddress, int index, long blockBytes) {
+        if (isPaged(listAddress)) {
+            int pageIndex = pageIndexOf(listAddress, index);
+            setPage(listAddress, pageIndex, defrag(mover, pageIndex(listAddress, pageIndex)));
         }
-        long moved = mover.moveIfEvacuating(at(list, index), blockBytes);
-        Memory.putLong(cellAddress(list, index), moved);
-        return moved;
+        long newBlockAddress = mover.moveIfEvacuating(at(listAddress, index), blockBytes);
+        Memory.putLong(cellAddress(listAddress, index), newBlockAddress);
+        return newBlockAddress;
     }
 
     /// The size of a list, without its blocks.
-    static long bytes(long list) {
-        if (!isPaged(list)) {
-            return list == 0 ? 0 : SizeClass.roundUpToBlockBytes(arrayBytes(capacity(list)));
+    static long bytes(long listAddress) {
+        if (!isPaged(listAddress)) {
+            return listAddress == 0 ? 0 : SizeClass.roundUpToBlockBytes(arrayBytes(capacity(listAddress)));
         }
-        long bytes =
-                SizeClass.roundUpToBlockBytes(PAGED_HEADER_BYTES) + bytes(pages(list)) + bytes(pageStartIndexes(list));
-        for (int page = 0; page < count(pages(list)); page++) {
-            bytes += bytes(page(list, page));
+        long bytes = SizeClass.roundUpToBlockBytes(PAGED_HEADER_BYTES)
+                + bytes(pageTableAddress(listAddress))
+                + bytes(pageStartIndexes(listAddress));
+        for (int page = 0; page < count(pageTableAddress(listAddress)); page++) {
+            bytes += bytes(pageIndex(listAddress, page));
         }
         return bytes;
     }
 
     /// Frees a list, but not its blocks.
-    static void free(SlabCache cache, long list) {
-        if (isPaged(list)) {
-            for (int page = 0; page < count(pages(list)); page++) {
-                free(cache, page(list, page));
+    static void free(SlabCache cache, long listAddress) {
+        if (isPaged(listAddress)) {
+            for (int page = 0; page < count(pageTableAddress(listAddress)); page++) {
+                free(cache, pageIndex(listAddress, page));
             }
-            free(cache, pages(list));
-            free(cache, pageStartIndexes(list));
-            cache.free(list, PAGED_HEADER_BYTES);
-        } else if (list != 0) {
-            cache.free(list, arrayBytes(capacity(list)));
+            free(cache, pageTableAddress(listAddress));
+            free(cache, pageStartIndexes(listAddress));
+            cache.free(listAddress, PAGED_HEADER_BYTES);
+        } else if (listAddress != 0) {
+            cache.free(listAddress, arrayBytes(capacity(listAddress)));
         }
     }
 
-    private static long cellAddress(long list, int index) {
-        if (!isPaged(list)) {
-            return valueAddress(list, index);
+    private static long cellAddress(long listAddress, int index) {
+        if (!isPaged(listAddress)) {
+            return valueAddress(listAddress, index);
         }
-        int page = pageOf(list, index);
-        return valueAddress(page(list, page), index - pageStartIndex(list, page));
+        int pageIndex = pageIndexOf(listAddress, index);
+        return valueAddress(pageIndex(listAddress, pageIndex), index - pageStartIndex(listAddress, pageIndex));
     }
 
-    private static boolean isPaged(long list) {
-        return list != 0 && capacity(list) == 0;
+    private static boolean isPaged(long listAddress) {
+        return listAddress != 0 && capacity(listAddress) == 0;
     }
 
     private static long createPaged(SlabCache cache, long firstPage) {
-        long paged = cache.allocate(PAGED_HEADER_BYTES);
-        Memory.putInt(paged, count(firstPage));
-        Memory.putInt(paged + CAPACITY_OFFSET, 0);
-        Memory.putLong(paged + PAGES_OFFSET, insertValue(cache, 0, 0, firstPage));
-        Memory.putLong(paged + PAGE_STARTS_OFFSET, insertValue(cache, 0, 0, 0));
-        return paged;
+        long pagedListAddress = cache.allocate(PAGED_HEADER_BYTES);
+        Memory.putInt(pagedListAddress, count(firstPage));
+        Memory.putInt(pagedListAddress + CAPACITY_OFFSET, 0);
+        Memory.putLong(pagedListAddress + PAGES_OFFSET, insertValue(cache, 0, 0, firstPage));
+        Memory.putLong(pagedListAddress + PAGE_STARTS_OFFSET, insertValue(cache, 0, 0, 0));
+        return pagedListAddress;
     }
 
-    private static long pages(long paged) {
-        return Memory.getLong(paged + PAGES_OFFSET);
+    private static long pageTableAddress(long pagedListAddress) {
+        return Memory.getLong(pagedListAddress + PAGES_OFFSET);
     }
 
-    private static long pageStartIndexes(long paged) {
-        return Memory.getLong(paged + PAGE_STARTS_OFFSET);
+    private static long pageStartIndexes(long pagedListAddress) {
+        return Memory.getLong(pagedListAddress + PAGE_STARTS_OFFSET);
     }
 
-    private static long page(long paged, int page) {
-        return Memory.getLong(valueAddress(pages(paged), page));
+    private static long pageIndex(long pagedListAddress, int page) {
+        return Memory.getLong(valueAddress(pageTableAddress(pagedListAddress), page));
     }
 
-    private static void setPage(long paged, int page, long array) {
-        Memory.putLong(valueAddress(pages(paged), page), array);
+    private static void setPage(long pagedListAddress, int pageIndex, long arrayAddress) {
+        Memory.putLong(valueAddress(pageTableAddress(pagedListAddress), pageIndex), arrayAddress);
     }
 
-    private static int pageStartIndex(long paged, int page) {
-        return (int) Memory.getLong(valueAddress(pageStartIndexes(paged), page));
+    private static int pageStartIndex(long pagedListAddress, int pageIndex) {
+        return (int) Memory.getLong(valueAddress(pageStartIndexes(pagedListAddress), pageIndex));
     }
 
     /// The number of the last page that starts at or before an index.
-    private static int pageOf(long paged, int index) {
+    private static int pageIndexOf(long pagedListAddress, int index) {
         int low = 0;
-        int high = count(pages(paged)) - 1;
+        int high = count(pageTableAddress(pagedListAddress)) - 1;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (pageStartIndex(paged, middle) <= index) {
+            if (pageStartIndex(pagedListAddress, middle) <= index) {
                 low = middle;
             } else {
                 high = middle - 1;
@@ -180,66 +188,81 @@ final class AddressList {
         return low;
     }
 
-    private static void addToCounts(long paged, int changedPage, int change) {
-        Memory.putInt(paged, count(paged) + change);
-        long starts = pageStartIndexes(paged);
-        long end = valueAddress(starts, count(starts));
-        for (long start = valueAddress(starts, changedPage + 1); start < end; start += Long.BYTES) {
-            Memory.putLong(start, Memory.getLong(start) + change);
+    private static void addToCounts(long pagedListAddress, int changedPage, int countDelta) {
+        Memory.putInt(pagedListAddress, count(pagedListAddress) + countDelta);
+        long startIndexesAddress = pageStartIndexes(pagedListAddress);
+        long end = valueAddress(startIndexesAddress, count(startIndexesAddress));
+        for (long start = valueAddress(startIndexesAddress, changedPage + 1); start < end; start += Long.BYTES) {
+            Memory.putLong(start, Memory.getLong(start) + countDelta);
         }
     }
 
-    private static void splitPage(SlabCache cache, long paged, int page) {
-        long full = page(paged, page);
+    private static void splitPage(SlabCache cache, long pagedListAddress, int pageIndex) {
+        long fullPageAddress = pageIndex(pagedListAddress, pageIndex);
         int half = BLOCKS_PER_PAGE_MAX / 2;
-        setPage(paged, page, copyArrayRange(cache, full, 0, half, half));
+        setPage(pagedListAddress, pageIndex, copyArrayRange(cache, fullPageAddress, 0, half, half));
         Memory.putLong(
-                paged + PAGES_OFFSET,
-                insertValue(cache, pages(paged), page + 1, copyArrayRange(cache, full, half, half, half)));
+                pagedListAddress + PAGES_OFFSET,
+                insertValue(
+                        cache,
+                        pageTableAddress(pagedListAddress),
+                        pageIndex + 1,
+                        copyArrayRange(cache, fullPageAddress, half, half, half)));
         Memory.putLong(
-                paged + PAGE_STARTS_OFFSET,
-                insertValue(cache, pageStartIndexes(paged), page + 1, pageStartIndex(paged, page) + (long) half));
-        free(cache, full);
+                pagedListAddress + PAGE_STARTS_OFFSET,
+                insertValue(
+                        cache,
+                        pageStartIndexes(pagedListAddress),
+                        pageIndex + 1,
+                        pageStartIndex(pagedListAddress, pageIndex) + (long) half));
+        free(cache, fullPageAddress);
     }
 
     /// The address of a value in an array.
-    private static long valueAddress(long array, int index) {
-        return array + arrayBytes(index);
+    private static long valueAddress(long arrayAddress, int index) {
+        return arrayAddress + arrayBytes(index);
     }
 
     private static long arrayBytes(int capacity) {
         return HEADER_BYTES + (long) Long.BYTES * capacity;
     }
 
-    private static int capacity(long array) {
-        return array == 0 ? 0 : Memory.getInt(array + CAPACITY_OFFSET);
+    private static int capacity(long arrayAddress) {
+        return arrayAddress == 0 ? 0 : Memory.getInt(arrayAddress + CAPACITY_OFFSET);
     }
 
-    private static long insertValue(SlabCache cache, long array, int index, long value) {
-        int count = count(array);
-        long grown = array;
-        if (count == capacity(array)) {
-            grown = copyArrayRange(cache, array, 0, count, Math.max(1, count + Math.ceilDiv(count, 2)));
-            free(cache, array);
+    private static long insertValue(SlabCache cache, long arrayAddress, int index, long value) {
+        int count = count(arrayAddress);
+        long targetArrayAddress = arrayAddress;
+        if (count == capacity(arrayAddress)) {
+            targetArrayAddress =
+                    copyArrayRange(cache, arrayAddress, 0, count, Math.max(1, count + Math.ceilDiv(count, 2)));
+            free(cache, arrayAddress);
         }
-        Memory.move(valueAddress(grown, index), valueAddress(grown, index + 1), (long) Long.BYTES * (count - index));
-        Memory.putLong(valueAddress(grown, index), value);
-        Memory.putInt(grown, count + 1);
-        return grown;
+        Memory.move(
+                valueAddress(targetArrayAddress, index),
+                valueAddress(targetArrayAddress, index + 1),
+                (long) Long.BYTES * (count - index));
+        Memory.putLong(valueAddress(targetArrayAddress, index), value);
+        Memory.putInt(targetArrayAddress, count + 1);
+        return targetArrayAddress;
     }
 
-    private static void removeValue(long array, int index) {
-        int count = count(array) - 1;
-        Memory.move(valueAddress(array, index + 1), valueAddress(array, index), (long) Long.BYTES * (count - index));
-        Memory.putInt(array, count);
+    private static void removeValue(long arrayAddress, int index) {
+        int count = count(arrayAddress) - 1;
+        Memory.move(
+                valueAddress(arrayAddress, index + 1),
+                valueAddress(arrayAddress, index),
+                (long) Long.BYTES * (count - index));
+        Memory.putInt(arrayAddress, count);
     }
 
-    private static long copyArrayRange(SlabCache cache, long array, int from, int count, int capacity) {
+    private static long copyArrayRange(SlabCache cache, long arrayAddress, int firstIndex, int count, int capacity) {
         long copy = cache.allocate(arrayBytes(capacity));
         Memory.putInt(copy, count);
         Memory.putInt(copy + CAPACITY_OFFSET, capacity);
         if (count > 0) {
-            Memory.copy(valueAddress(array, from), valueAddress(copy, 0), (long) Long.BYTES * count);
+            Memory.copy(valueAddress(arrayAddress, firstIndex), valueAddress(copy, 0), (long) Long.BYTES * count);
         }
         return copy;
     }

@@ -21,45 +21,45 @@ final class NamedBlocks {
 
     /// Creates a block, which is in no list yet. The caller must write its fields.
     ///
-    /// @param fieldBytes the size of these fields
-    static long create(SlabCache cache, int fieldBytes, Slice name) {
-        int nameOffset = HEADER_BYTES + fieldBytes;
-        long block = cache.allocate(nameOffset + (long) name.length());
-        Memory.putInt(block, name.length());
-        Memory.putInt(block + 4, nameOffset);
-        Memory.copy(name.address(), block + nameOffset, name.length());
-        return block;
+    /// @param fixedFieldsBytes the size of these fields
+    static long create(SlabCache cache, int fixedFieldsBytes, Slice name) {
+        int nameOffset = HEADER_BYTES + fixedFieldsBytes;
+        long blockAddress = cache.allocate(nameOffset + (long) name.length());
+        Memory.putInt(blockAddress, name.length());
+        Memory.putInt(blockAddress + 4, nameOffset);
+        Memory.copy(name.address(), blockAddress + nameOffset, name.length());
+        return blockAddress;
     }
 
-    static Slice name(long block, Slice view) {
-        return view.point(block + Memory.getInt(block + 4), Memory.getInt(block));
+    static Slice name(long blockAddress, Slice view) {
+        return view.point(blockAddress + Memory.getInt(blockAddress + 4), Memory.getInt(blockAddress));
     }
 
-    static void free(SlabCache cache, long block) {
-        cache.free(block, bytes(block));
+    static void free(SlabCache cache, long blockAddress) {
+        cache.free(blockAddress, bytes(blockAddress));
     }
 
-    static long bytes(long block) {
-        return Memory.getInt(block + 4) + (long) Memory.getInt(block);
+    static long bytes(long blockAddress) {
+        return Memory.getInt(blockAddress + 4) + (long) Memory.getInt(blockAddress);
     }
 
     /// The block of that name, or 0.
-    static long find(long list, Slice name) {
-        int index = insertionIndex(list, name);
-        if (index == AddressList.count(list)) {
+    static long find(long listAddress, Slice name) {
+        int index = insertionIndex(listAddress, name);
+        if (index == AddressList.count(listAddress)) {
             return 0;
         }
-        long block = AddressList.at(list, index);
-        return compareName(block, name) == 0 ? block : 0;
+        long blockAddress = AddressList.at(listAddress, index);
+        return compareName(blockAddress, name) == 0 ? blockAddress : 0;
     }
 
     /// Number of names that precede a name.
-    static int insertionIndex(long list, Slice name) {
+    static int insertionIndex(long listAddress, Slice name) {
         int low = 0;
-        int high = AddressList.count(list);
+        int high = AddressList.count(listAddress);
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (compareName(AddressList.at(list, middle), name) < 0) {
+            if (compareName(AddressList.at(listAddress, middle), name) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -68,28 +68,32 @@ final class NamedBlocks {
         return low;
     }
 
-    private static int compareName(long block, Slice name) {
-        return Memory.compare(block + Memory.getInt(block + 4), Memory.getInt(block), name.address(), name.length());
+    private static int compareName(long blockAddress, Slice name) {
+        return Memory.compare(
+                blockAddress + Memory.getInt(blockAddress + 4),
+                Memory.getInt(blockAddress),
+                name.address(),
+                name.length());
     }
 
     /// Adds a block with a new name.
     ///
     /// @return the list, which may have moved
-    static long add(SlabCache cache, long list, long block, Slice name) {
-        return AddressList.insert(cache, list, insertionIndex(list, name), block);
+    static long add(SlabCache cache, long listAddress, long blockAddress, Slice name) {
+        return AddressList.insert(cache, listAddress, insertionIndex(listAddress, name), blockAddress);
     }
 
     /// Removes a block from the list, without freeing it.
     ///
     /// @return the list; 0 if it is empty now
-    static long remove(SlabCache cache, long list, long block) {
-        int index = insertionIndex(list, name(block, new Slice()));
-        assert AddressList.at(list, index) == block;
-        return AddressList.remove(cache, list, index);
+    static long remove(SlabCache cache, long listAddress, long blockAddress) {
+        int index = insertionIndex(listAddress, name(blockAddress, new Slice()));
+        assert AddressList.at(listAddress, index) == blockAddress;
+        return AddressList.remove(cache, listAddress, index);
     }
 
     /// Moves the block at an index, if it is in a region that is being emptied. Returns its address.
-    static long defragBlock(BlockMover mover, long list, int index) {
-        return AddressList.defragBlock(mover, list, index, bytes(AddressList.at(list, index)));
+    static long defragBlock(BlockMover mover, long listAddress, int index) {
+        return AddressList.defragBlock(mover, listAddress, index, bytes(AddressList.at(listAddress, index)));
     }
 }

@@ -28,47 +28,47 @@ public final class PendingEntries {
     private final Slice consumerNameView = new Slice();
     private boolean isStarted;
 
-    static long createRecord(SlabCache cache, long consumer, long deliveredMs, long deliveryCount) {
-        long record = cache.allocate(RECORD_BYTES);
-        writeRecord(record, consumer, deliveredMs, deliveryCount);
-        return record;
+    static long createRecord(SlabCache cache, long consumerAddress, long deliveredMs, long deliveryCount) {
+        long recordAddress = cache.allocate(RECORD_BYTES);
+        writeRecord(recordAddress, consumerAddress, deliveredMs, deliveryCount);
+        return recordAddress;
     }
 
-    static void writeRecord(long record, long consumer, long deliveredMs, long deliveryCount) {
-        Memory.putLong(record, consumer);
-        Memory.putLong(record + DELIVERED_AT_OFFSET, deliveredMs);
+    static void writeRecord(long recordAddress, long consumerAddress, long deliveredMs, long deliveryCount) {
+        Memory.putLong(recordAddress, consumerAddress);
+        Memory.putLong(recordAddress + DELIVERED_AT_OFFSET, deliveredMs);
         Memory.putLong(
-                record + DELIVERY_COUNT_OFFSET,
+                recordAddress + DELIVERY_COUNT_OFFSET,
                 deliveryCount < 0 ? Long.MAX_VALUE : deliveryCount); // negative after an overflow
     }
 
-    static void setConsumer(long record, long consumer) {
-        Memory.putLong(record, consumer);
+    static void setConsumer(long recordAddress, long consumerAddress) {
+        Memory.putLong(recordAddress, consumerAddress);
     }
 
-    static long consumerBlock(long record) {
-        return Memory.getLong(record);
+    static long consumerBlock(long recordAddress) {
+        return Memory.getLong(recordAddress);
     }
 
-    static long deliveredAtMs(long record) {
-        return Memory.getLong(record + DELIVERED_AT_OFFSET);
+    static long deliveredAtMs(long recordAddress) {
+        return Memory.getLong(recordAddress + DELIVERED_AT_OFFSET);
     }
 
-    static long deliveryCount(long record) {
-        return Memory.getLong(record + DELIVERY_COUNT_OFFSET);
+    static long deliveryCount(long recordAddress) {
+        return Memory.getLong(recordAddress + DELIVERY_COUNT_OFFSET);
     }
 
     /// Begins before the first entry.
-    PendingEntries openAll(long root) {
+    PendingEntries openAll(long treeRootAddress) {
         isStarted = false;
-        cursor.seekFirst(root);
+        cursor.seekFirst(treeRootAddress);
         return this;
     }
 
     /// Begins before the first entry with this id or a greater one.
-    PendingEntries openFrom(CountedTree tree, long root, long ms, long seq) {
+    PendingEntries openFrom(CountedTree tree, long treeRootAddress, long ms, long seq) {
         isStarted = false;
-        tree.seekAtLeast(root, ms, seq, cursor);
+        tree.seekAtLeast(treeRootAddress, ms, seq, cursor);
         return this;
     }
 
@@ -100,24 +100,24 @@ public final class PendingEntries {
 
     /// The name of the entry's consumer.
     public Slice consumerName() {
-        return NamedBlocks.name(consumerBlock(record()), consumerNameView);
+        return NamedBlocks.name(consumerBlock(recordAddress()), consumerNameView);
     }
 
     public long deliveredAtMs() {
-        return deliveredAtMs(record());
+        return deliveredAtMs(recordAddress());
     }
 
     /// How often it was delivered.
     public long deliveryCount() {
-        return deliveryCount(record());
+        return deliveryCount(recordAddress());
     }
 
     /// Records another delivery to the same consumer.
-    void deliverAgain(long nowMs) {
-        writeRecord(record(), consumerBlock(record()), nowMs, deliveryCount() + 1);
+    void recordRedelivery(long nowMs) {
+        writeRecord(recordAddress(), consumerBlock(recordAddress()), nowMs, deliveryCount() + 1);
     }
 
-    long record() {
+    long recordAddress() {
         return cursor.item();
     }
 }

@@ -56,140 +56,172 @@ final class StreamChunk {
         return entryEndingWith(chunk, Listpack.last(chunk));
     }
 
-    /// The listpack entry that holds the flags of the stream entry that ends with `end`.
-    private static long entryEndingWith(long chunk, long end) {
-        long at = end;
-        for (long left = Listpack.number(at); left > 0; left--) {
-            at = Listpack.previous(chunk, at);
+    /// The listpack entry that holds the flags of the stream entry that ends with `lastElementAddress`.
+    private static long entryEndingWith(long chunk, long lastElementAddress) {
+        long elementAddress = lastElementAddress;
+        for (long left = Listpack.number(elementAddress); left > 0; left--) {
+            elementAddress = Listpack.previous(chunk, elementAddress);
         }
-        return at;
+        return elementAddress;
     }
 
-    /// Size of a new chunk with one entry, whose names and values begin at `from`.
-    static long newChunkBytes(IntFunction<Slice> words, int from, int pairs) {
-        return emptyChunkBytes(words, from, pairs) + sameFieldsEntryBytes(0, 0, words, from, pairs);
+    /// Size of a new chunk with one entry, whose names and values begin at `firstFieldIndex`.
+    static long newChunkBytes(IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        return emptyChunkBytes(fieldsAndValues, firstFieldIndex, fieldCount)
+                + sameFieldsEntryBytes(0, 0, fieldsAndValues, firstFieldIndex, fieldCount);
     }
 
-    /// Size of a chunk that has only its master entry. The values in `words` are not read.
-    static long emptyChunkBytes(IntFunction<Slice> words, int from, int pairs) {
+    /// Size of a chunk that has only its master entry. The values in `fieldsAndValues` are not read.
+    static long emptyChunkBytes(IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
         long bytes = Listpack.EMPTY_BYTES + Listpack.entryBytesFor(1) + 2L * Listpack.entryBytesFor(0);
-        bytes += Listpack.entryBytesFor(pairs);
-        for (int i = 0; i < pairs; i++) {
-            bytes += Listpack.entryBytesFor(words.apply(from + 2 * i));
+        bytes += Listpack.entryBytesFor(fieldCount);
+        for (int i = 0; i < fieldCount; i++) {
+            bytes += Listpack.entryBytesFor(fieldsAndValues.apply(firstFieldIndex + 2 * i));
         }
         return bytes;
     }
 
     /// Size of a stream entry that has the same fields as the master entry.
-    static long sameFieldsEntryBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+    static long sameFieldsEntryBytes(
+            long msDelta, long seqDelta, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
         long bytes = (long) Listpack.entryBytesFor(FLAG_SAME_FIELDS)
-                + Listpack.entryBytesFor(ms)
-                + Listpack.entryBytesFor(seq);
-        for (int i = 0; i < pairs; i++) {
-            bytes += Listpack.entryBytesFor(words.apply(from + 2 * i + 1));
+                + Listpack.entryBytesFor(msDelta)
+                + Listpack.entryBytesFor(seqDelta);
+        for (int i = 0; i < fieldCount; i++) {
+            bytes += Listpack.entryBytesFor(fieldsAndValues.apply(firstFieldIndex + 2 * i + 1));
         }
-        return bytes + Listpack.entryBytesFor(pairs + 3L);
+        return bytes + Listpack.entryBytesFor(fieldCount + 3L);
     }
 
     /// Size of a stream entry whose fields differ from those of the master entry.
-    static long ownFieldsEntryBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
-        long bytes = (long) Listpack.entryBytesFor(0) + Listpack.entryBytesFor(ms) + Listpack.entryBytesFor(seq);
-        bytes += Listpack.entryBytesFor(pairs);
-        for (int i = 0; i < 2 * pairs; i++) {
-            bytes += Listpack.entryBytesFor(words.apply(from + i));
+    static long ownFieldsEntryBytes(
+            long msDelta, long seqDelta, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        long bytes =
+                (long) Listpack.entryBytesFor(0) + Listpack.entryBytesFor(msDelta) + Listpack.entryBytesFor(seqDelta);
+        bytes += Listpack.entryBytesFor(fieldCount);
+        for (int i = 0; i < 2 * fieldCount; i++) {
+            bytes += Listpack.entryBytesFor(fieldsAndValues.apply(firstFieldIndex + i));
         }
-        return bytes + Listpack.entryBytesFor(2L * pairs + 4);
+        return bytes + Listpack.entryBytesFor(2L * fieldCount + 4);
     }
 
     /// Writes a chunk with one entry. The chunk's id is that of the entry.
-    static void create(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        writeMasterEntry(chunk, 1, words, from, pairs);
-        appendWithSameFields(chunk, 0, 0, words, from, pairs);
+    static void create(long chunk, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        writeMasterEntry(chunk, 1, fieldsAndValues, firstFieldIndex, fieldCount);
+        appendWithSameFields(chunk, 0, 0, fieldsAndValues, firstFieldIndex, fieldCount);
     }
 
-    /// Writes a chunk that has only its master entry. The values in `words` are not read.
-    static void createEmpty(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        writeMasterEntry(chunk, 0, words, from, pairs);
+    /// Writes a chunk that has only its master entry. The values in `fieldsAndValues` are not read.
+    static void createEmpty(long chunk, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        writeMasterEntry(chunk, 0, fieldsAndValues, firstFieldIndex, fieldCount);
     }
 
-    private static void writeMasterEntry(long chunk, long live, IntFunction<Slice> words, int from, int pairs) {
+    private static void writeMasterEntry(
+            long chunk, long liveCount, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
         Listpack.create(chunk);
-        appendElement(chunk, live);
+        appendElement(chunk, liveCount);
         appendElement(chunk, 0);
-        appendElement(chunk, pairs);
-        for (int i = 0; i < pairs; i++) {
-            appendElement(chunk, words.apply(from + 2 * i));
+        appendElement(chunk, fieldCount);
+        for (int i = 0; i < fieldCount; i++) {
+            appendElement(chunk, fieldsAndValues.apply(firstFieldIndex + 2 * i));
         }
         appendElement(chunk, 0);
     }
 
-    /// Whether the field names in `words` are those of the master entry, in the same order.
-    static boolean hasSameFields(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        return fieldNamesMatch(nameCountAddress(chunk), 1, words, from, pairs);
+    /// Whether the field names in `fieldsAndValues` are those of the master entry, in the same order.
+    static boolean hasSameFields(long chunk, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        return fieldNamesMatch(nameCountAddress(chunk), 1, fieldsAndValues, firstFieldIndex, fieldCount);
     }
 
-    /// Whether at least `count` entries at the end of the chunk store the field names in `words` themselves. Deleted
-    /// entries do not count.
+    /// Whether at least `count` entries at the end of the chunk store the field names in `fieldsAndValues`
+    /// themselves. Deleted entries do not count.
     ///
-    /// @param gapMax the search ends if the average gap between these entries exceeds this many listpack entries
+    /// @param elementsPerMatchMax the search ends if the average gap between these entries exceeds this many
+    ///     listpack entries
     static boolean lastEntriesRepeatFieldNames(
-            long chunk, long count, long gapMax, IntFunction<Slice> words, int from, int pairs) {
+            long chunk,
+            long count,
+            long elementsPerMatchMax,
+            IntFunction<Slice> fieldsAndValues,
+            int firstFieldIndex,
+            int fieldCount) {
         if (count > liveCount(chunk)) {
             return false;
         }
-        long found = 0;
-        long walked = 0;
-        long end = Listpack.last(chunk);
-        while (found < count && Listpack.number(end) > 0) { // the master entry ends with 0
-            walked += Listpack.number(end) + 1;
-            if (walked > (found + 1) * gapMax) {
+        long matchCount = 0;
+        long elementsWalked = 0;
+        long lastElementAddress = Listpack.last(chunk);
+        while (matchCount < count && Listpack.number(lastElementAddress) > 0) { // the master entry ends with 0
+            elementsWalked += Listpack.number(lastElementAddress) + 1;
+            if (elementsWalked > (matchCount + 1) * elementsPerMatchMax) {
                 return false;
             }
-            long entry = entryEndingWith(chunk, end);
-            if (Listpack.number(entry) == 0
-                    && fieldNamesMatch(skipElements(entry, NUMBERS_IN_ENTRY_HEADER), 2, words, from, pairs)) {
-                found++;
+            long entryAddress = entryEndingWith(chunk, lastElementAddress);
+            if (Listpack.number(entryAddress) == 0
+                    && fieldNamesMatch(
+                            skipElements(entryAddress, NUMBERS_IN_ENTRY_HEADER),
+                            2,
+                            fieldsAndValues,
+                            firstFieldIndex,
+                            fieldCount)) {
+                matchCount++;
             }
-            end = Listpack.previous(chunk, entry);
+            lastElementAddress = Listpack.previous(chunk, entryAddress);
         }
-        return found == count;
+        return matchCount == count;
     }
 
     /// @param nameCountAddress the listpack entry with the number of the names that follow it
     /// @param stride the number of listpack entries from one name to the next
     private static boolean fieldNamesMatch(
-            long nameCountAddress, int stride, IntFunction<Slice> words, int from, int pairs) {
-        if (Listpack.number(nameCountAddress) != pairs) {
+            long nameCountAddress,
+            int stride,
+            IntFunction<Slice> fieldsAndValues,
+            int firstFieldIndex,
+            int fieldCount) {
+        if (Listpack.number(nameCountAddress) != fieldCount) {
             return false;
         }
-        long at = skipElements(nameCountAddress, 1);
-        for (int i = 0; i < pairs; i++, at = skipElements(at, stride)) {
-            if (!Listpack.entryEquals(at, words.apply(from + 2 * i))) {
+        long elementAddress = skipElements(nameCountAddress, 1);
+        for (int i = 0; i < fieldCount; i++, elementAddress = skipElements(elementAddress, stride)) {
+            if (!Listpack.entryEquals(elementAddress, fieldsAndValues.apply(firstFieldIndex + 2 * i))) {
                 return false;
             }
         }
         return true;
     }
 
-    static void appendWithSameFields(long chunk, long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+    static void appendWithSameFields(
+            long chunk,
+            long msDelta,
+            long seqDelta,
+            IntFunction<Slice> fieldsAndValues,
+            int firstFieldIndex,
+            int fieldCount) {
         appendElement(chunk, FLAG_SAME_FIELDS);
-        appendElement(chunk, ms);
-        appendElement(chunk, seq);
-        for (int i = 0; i < pairs; i++) {
-            appendElement(chunk, words.apply(from + 2 * i + 1));
+        appendElement(chunk, msDelta);
+        appendElement(chunk, seqDelta);
+        for (int i = 0; i < fieldCount; i++) {
+            appendElement(chunk, fieldsAndValues.apply(firstFieldIndex + 2 * i + 1));
         }
-        appendElement(chunk, pairs + 3L);
+        appendElement(chunk, fieldCount + 3L);
     }
 
-    static void appendWithOwnFields(long chunk, long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
+    static void appendWithOwnFields(
+            long chunk,
+            long msDelta,
+            long seqDelta,
+            IntFunction<Slice> fieldsAndValues,
+            int firstFieldIndex,
+            int fieldCount) {
         appendElement(chunk, 0);
-        appendElement(chunk, ms);
-        appendElement(chunk, seq);
-        appendElement(chunk, pairs);
-        for (int i = 0; i < 2 * pairs; i++) {
-            appendElement(chunk, words.apply(from + i));
+        appendElement(chunk, msDelta);
+        appendElement(chunk, seqDelta);
+        appendElement(chunk, fieldCount);
+        for (int i = 0; i < 2 * fieldCount; i++) {
+            appendElement(chunk, fieldsAndValues.apply(firstFieldIndex + i));
         }
-        appendElement(chunk, 2L * pairs + 4);
+        appendElement(chunk, 2L * fieldCount + 4);
     }
 
     /// How many deleted entries the chunk keeps when it is rebuilt.
@@ -197,15 +229,17 @@ final class StreamChunk {
         return Math.min(deletedCount(chunk), PLACEHOLDERS_MAX);
     }
 
-    static long placeholderBytes(long ms, long seq) {
-        long smallNumbers = 1L + PLACEHOLDER_FIELDS.length;
-        return smallNumbers * Listpack.entryBytesFor(0) + Listpack.entryBytesFor(ms) + Listpack.entryBytesFor(seq);
+    static long placeholderBytes(long msDelta, long seqDelta) {
+        long smallNumberCount = 1L + PLACEHOLDER_FIELDS.length;
+        return smallNumberCount * Listpack.entryBytesFor(0)
+                + Listpack.entryBytesFor(msDelta)
+                + Listpack.entryBytesFor(seqDelta);
     }
 
-    static void appendPlaceholder(long chunk, long ms, long seq) {
+    static void appendPlaceholder(long chunk, long msDelta, long seqDelta) {
         appendElement(chunk, FLAG_DELETED);
-        appendElement(chunk, ms);
-        appendElement(chunk, seq);
+        appendElement(chunk, msDelta);
+        appendElement(chunk, seqDelta);
         for (int number : PLACEHOLDER_FIELDS) {
             appendElement(chunk, number);
         }
@@ -231,24 +265,24 @@ final class StreamChunk {
     }
 
     /// Writes both counts into the master entry. The block must have [room][#blockBytes(long, long)] for them.
-    static void setCounts(long chunk, long live, long deleted) {
-        long first = Listpack.first(chunk);
-        long second = Listpack.next(first) - first;
+    static void setCounts(long chunk, long liveCount, long deletedCount) {
+        long liveCountAddress = Listpack.first(chunk);
+        long deletedCountOffset = Listpack.next(liveCountAddress) - liveCountAddress;
         // The number that shrinks is written first, to make room for the one that grows.
-        if (Listpack.entryBytesFor(live) <= Listpack.storedEntryBytes(first)) {
-            Listpack.replace(chunk, first, live);
-            Listpack.replace(chunk, Listpack.next(first), deleted);
+        if (Listpack.entryBytesFor(liveCount) <= Listpack.storedEntryBytes(liveCountAddress)) {
+            Listpack.replace(chunk, liveCountAddress, liveCount);
+            Listpack.replace(chunk, Listpack.next(liveCountAddress), deletedCount);
         } else {
-            Listpack.replace(chunk, first + second, deleted);
-            Listpack.replace(chunk, first, live);
+            Listpack.replace(chunk, liveCountAddress + deletedCountOffset, deletedCount);
+            Listpack.replace(chunk, liveCountAddress, liveCount);
         }
     }
 
     /// Marks a stream entry as deleted.
     ///
-    /// @param entry the listpack entry that holds the stream entry's flags
-    static void markDeleted(long chunk, long entry) {
-        Listpack.replace(chunk, entry, Listpack.number(entry) | FLAG_DELETED);
+    /// @param entryAddress the listpack entry that holds the stream entry's flags
+    static void markDeleted(long chunk, long entryAddress) {
+        Listpack.replace(chunk, entryAddress, Listpack.number(entryAddress) | FLAG_DELETED);
     }
 
     /// The size of the names in the master entry.
@@ -258,14 +292,16 @@ final class StreamChunk {
 
     /// About how much a rebuild saves: the deleted entries, and the shared names if no other entry uses them.
     static long unusedBytes(long chunk) {
-        long names = Listpack.number(nameCountAddress(chunk));
+        long sharedNameCount = Listpack.number(nameCountAddress(chunk));
         long bytes = -placeholderCount(chunk) * placeholderBytes(0, 0);
         boolean usesNames = false;
-        for (long entry = firstEntry(chunk), next; Listpack.entryOrZero(entry) != 0; entry = next) {
-            next = skipElements(entry, elementCount(entry, names));
-            long flags = Listpack.number(entry);
+        for (long entryAddress = firstEntry(chunk), next;
+                Listpack.entryOrZero(entryAddress) != 0;
+                entryAddress = next) {
+            next = skipElements(entryAddress, elementCount(entryAddress, sharedNameCount));
+            long flags = Listpack.number(entryAddress);
             usesNames |= flags == FLAG_SAME_FIELDS;
-            bytes += (flags & FLAG_DELETED) == 0 ? 0 : next - entry;
+            bytes += (flags & FLAG_DELETED) == 0 ? 0 : next - entryAddress;
         }
         return usesNames ? bytes : bytes + sharedNamesBytes(chunk);
     }
@@ -277,17 +313,19 @@ final class StreamChunk {
     /// The number of listpack entries in a stream entry.
     ///
     /// @param sharedNameCount the number of names in the master entry
-    private static int elementCount(long entry, long sharedNameCount) {
-        boolean isSame = (Listpack.number(entry) & FLAG_SAME_FIELDS) != 0;
+    private static int elementCount(long entryAddress, long sharedNameCount) {
+        boolean hasSameFields = (Listpack.number(entryAddress) & FLAG_SAME_FIELDS) != 0;
         return (int)
-                (isSame ? sharedNameCount + 4 : 2 * Listpack.number(skipElements(entry, NUMBERS_IN_ENTRY_HEADER)) + 5);
+                (hasSameFields
+                        ? sharedNameCount + 4
+                        : 2 * Listpack.number(skipElements(entryAddress, NUMBERS_IN_ENTRY_HEADER)) + 5);
     }
 
-    private static long skipElements(long from, long elements) {
-        long at = from;
+    private static long skipElements(long startAddress, long elements) {
+        long elementAddress = startAddress;
         for (long i = 0; i < elements; i++) {
-            at += Listpack.storedEntryBytes(at);
+            elementAddress += Listpack.storedEntryBytes(elementAddress);
         }
-        return at;
+        return elementAddress;
     }
 }

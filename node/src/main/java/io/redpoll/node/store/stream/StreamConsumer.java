@@ -19,46 +19,46 @@ public final class StreamConsumer {
     private static final int SEEN_MS_OFFSET = 8;
     private static final int ACTIVE_MS_OFFSET = 16;
 
-    private final Slice name = new Slice();
+    private final Slice nameView = new Slice();
     private final PendingEntries pendingEntries = new PendingEntries();
-    private long block;
+    private long blockAddress;
 
     static long create(SlabCache cache, Slice name, long seenMs) {
-        long block = NamedBlocks.create(cache, FIXED_FIELDS_BYTES, name);
-        Memory.putLong(block + SEEN_MS_OFFSET, seenMs);
-        Memory.putLong(block + ACTIVE_MS_OFFSET, -1);
-        Memory.putLong(block + PENDING_ROOT_OFFSET, 0);
-        return block;
+        long blockAddress = NamedBlocks.create(cache, FIXED_FIELDS_BYTES, name);
+        Memory.putLong(blockAddress + SEEN_MS_OFFSET, seenMs);
+        Memory.putLong(blockAddress + ACTIVE_MS_OFFSET, -1);
+        Memory.putLong(blockAddress + PENDING_ROOT_OFFSET, 0);
+        return blockAddress;
     }
 
-    StreamConsumer pointAt(long newBlock) {
-        block = newBlock;
+    StreamConsumer pointAt(long newBlockAddress) {
+        blockAddress = newBlockAddress;
         return this;
     }
 
-    long block() {
-        return block;
+    long blockAddress() {
+        return blockAddress;
     }
 
     public Slice name() {
-        return NamedBlocks.name(block, name);
+        return NamedBlocks.name(blockAddress, nameView);
     }
 
     public long seenTimeMs() {
-        return Memory.getLong(block + SEEN_MS_OFFSET);
+        return Memory.getLong(blockAddress + SEEN_MS_OFFSET);
     }
 
     /// When an entry last became pending for it; −1 if none ever did.
     public long activeTimeMs() {
-        return Memory.getLong(block + ACTIVE_MS_OFFSET);
+        return Memory.getLong(blockAddress + ACTIVE_MS_OFFSET);
     }
 
     public void setSeenTimeMs(long nowMs) {
-        Memory.putLong(block + SEEN_MS_OFFSET, nowMs);
+        Memory.putLong(blockAddress + SEEN_MS_OFFSET, nowMs);
     }
 
     public void setActiveTimeMs(long nowMs) {
-        Memory.putLong(block + ACTIVE_MS_OFFSET, nowMs);
+        Memory.putLong(blockAddress + ACTIVE_MS_OFFSET, nowMs);
     }
 
     public long pendingCount() {
@@ -71,6 +71,6 @@ public final class StreamConsumer {
     }
 
     long pendingTreeRoot() {
-        return Memory.getLong(block + PENDING_ROOT_OFFSET);
+        return Memory.getLong(blockAddress + PENDING_ROOT_OFFSET);
     }
 }

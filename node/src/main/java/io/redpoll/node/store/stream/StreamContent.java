@@ -17,91 +17,91 @@ public final class StreamContent {
     }
 
     private final StreamEntries entries = new StreamEntries();
-    private final StreamGroup group = new StreamGroup();
+    private final StreamGroup groupView = new StreamGroup();
     private final StreamProducers producers = new StreamProducers();
-    private long root;
+    private long rootAddress;
 
     /// Points this view at the stream whose root is at an address.
     public StreamContent open(long newRoot) {
-        root = newRoot;
+        rootAddress = newRoot;
         return this;
     }
 
     public long length() {
-        return StreamRoot.length(root);
+        return StreamRoot.length(rootAddress);
     }
 
     /// The last id that was assigned.
     public StreamId lastId() {
-        return StreamRoot.id(root, StreamRoot.LAST_ID_OFFSET);
+        return StreamRoot.id(rootAddress, StreamRoot.LAST_ID_OFFSET);
     }
 
     /// The id of the first entry; 0-0 if there is none.
     public StreamId firstId() {
-        return StreamRoot.id(root, StreamRoot.FIRST_ID_OFFSET);
+        return StreamRoot.id(rootAddress, StreamRoot.FIRST_ID_OFFSET);
     }
 
     /// The greatest id that was deleted.
     public StreamId maxDeletedId() {
-        return StreamRoot.id(root, StreamRoot.MAX_DELETED_ID_OFFSET);
+        return StreamRoot.id(rootAddress, StreamRoot.MAX_DELETED_ID_OFFSET);
     }
 
     /// Number of entries that were ever added.
     public long entriesAdded() {
-        return StreamRoot.entriesAdded(root);
+        return StreamRoot.entriesAdded(rootAddress);
     }
 
     /// Number of chunks that contain the entries.
     public long chunkCount() {
-        return StreamRoot.hasChunkTree(root)
-                ? CountedTree.count(StreamRoot.chunkTreeOrMarker(root))
-                : StreamRoot.chunkTreeOrMarker(root);
+        return StreamRoot.hasChunkTree(rootAddress)
+                ? CountedTree.count(StreamRoot.chunkTreeOrMarker(rootAddress))
+                : StreamRoot.chunkTreeOrMarker(rootAddress);
     }
 
     /// Passes each chunk to the visitor as it is stored: a listpack, and the base id to which the ids of its entries
     /// are relative.
     public void forEachChunk(ChunkVisitor visitor) {
-        var packed = new Slice();
-        long chunks = StreamRoot.chunkTreeOrMarker(root);
-        if (chunks == StreamRoot.INLINE_CHUNK) {
-            long chunk = StreamRoot.inlineChunk(root);
+        var listpackView = new Slice();
+        long chunkTreeOrMarker = StreamRoot.chunkTreeOrMarker(rootAddress);
+        if (chunkTreeOrMarker == StreamRoot.INLINE_CHUNK) {
+            long chunk = StreamRoot.inlineChunkAddress(rootAddress);
             visitor.visit(
-                    StreamRoot.inlineChunkIdMs(root),
-                    StreamRoot.inlineChunkIdSeq(root),
-                    packed.point(chunk, Listpack.bytes(chunk)));
+                    StreamRoot.inlineChunkIdMs(rootAddress),
+                    StreamRoot.inlineChunkIdSeq(rootAddress),
+                    listpackView.point(chunk, Listpack.bytes(chunk)));
         } else {
             var cursor = new TreeCursor();
-            for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
-                packed.point(cursor.item(), Listpack.bytes(cursor.item()));
-                visitor.visit(cursor.keyHigh(), cursor.keyLow(), packed);
+            for (boolean hasEntry = cursor.seekFirst(chunkTreeOrMarker); hasEntry; hasEntry = cursor.next()) {
+                listpackView.point(cursor.item(), Listpack.bytes(cursor.item()));
+                visitor.visit(cursor.keyHigh(), cursor.keyLow(), listpackView);
             }
         }
     }
 
     /// Iterates over all entries.
     public StreamEntries entries() {
-        return entries.openAll(root);
+        return entries.openAll(rootAddress);
     }
 
     public int groupCount() {
-        return AddressList.count(StreamRoot.groupList(root));
+        return AddressList.count(StreamRoot.groupList(rootAddress));
     }
 
     /// The group at an index, in the order of the names.
     public StreamGroup group(int index) {
-        return group.pointAt(AddressList.at(StreamRoot.groupList(root), index));
+        return groupView.pointAt(AddressList.at(StreamRoot.groupList(rootAddress), index));
     }
 
     /// The group of that name; null if there is none.
     public @Nullable StreamGroup findGroup(Slice name) {
-        long found = NamedBlocks.find(StreamRoot.groupList(root), name);
-        return found == 0 ? null : group.pointAt(found);
+        long groupAddress = NamedBlocks.find(StreamRoot.groupList(rootAddress), name);
+        return groupAddress == 0 ? null : groupView.pointAt(groupAddress);
     }
 
     /// The ids of idempotent producers; null if the stream never had any.
     public @Nullable StreamProducers producers() {
-        long block = StreamRoot.producersBlock(root);
-        return block == 0 ? null : producers.pointTo(block);
+        long producersBlockAddress = StreamRoot.producersBlock(rootAddress);
+        return producersBlockAddress == 0 ? null : producers.pointTo(producersBlockAddress);
     }
 
     /// How many entries a group has not read yet; [StreamGroup#ENTRIES_READ_UNKNOWN] if that cannot be computed.
@@ -110,15 +110,15 @@ public final class StreamContent {
             return 0;
         }
         if (consumerGroup.entriesRead() != StreamGroup.ENTRIES_READ_UNKNOWN
-                && !mayHaveDeletedFrom(consumerGroup.lastDeliveredId())) {
+                && !mayHaveDeletionsAtOrAfter(consumerGroup.lastDeliveredId())) {
             return entriesAdded() - consumerGroup.entriesRead();
         }
-        long read = entriesAddedUpTo(consumerGroup.lastDeliveredId());
-        return read == StreamGroup.ENTRIES_READ_UNKNOWN ? read : entriesAdded() - read;
+        long entriesRead = entriesAddedUpTo(consumerGroup.lastDeliveredId());
+        return entriesRead == StreamGroup.ENTRIES_READ_UNKNOWN ? entriesRead : entriesAdded() - entriesRead;
     }
 
     /// Whether an entry with this id or a greater one may have been deleted.
-    boolean mayHaveDeletedFrom(StreamId id) {
+    boolean mayHaveDeletionsAtOrAfter(StreamId id) {
         return length() > 0
                 && !maxDeletedId().equals(StreamId.MIN)
                 && !maxDeletedId().isBefore(id);

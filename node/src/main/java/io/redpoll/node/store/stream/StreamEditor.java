@@ -53,7 +53,7 @@ public abstract class StreamEditor {
     private final StreamIdText idText = new StreamIdText();
 
     // The current chunk. Its id determines its place in the tree.
-    private long chunk;
+    private long currentChunkAddress;
     private long chunkBaseIdMs;
     private long chunkBaseIdSeq;
 
@@ -69,7 +69,7 @@ public abstract class StreamEditor {
     public abstract boolean exists();
 
     /// The limits for the size of chunks.
-    public abstract EncodingConfig chunkLimits();
+    public abstract EncodingConfig encodingLimits();
 
     /// The time of the command, or the current time during replay. Used for the times at which consumers were last
     /// seen.
@@ -79,7 +79,7 @@ public abstract class StreamEditor {
     protected abstract boolean isReplaying();
 
     /// The address of the opened stream in its record.
-    protected abstract long root();
+    protected abstract long rootAddress();
 
     /// Changes the size of the stream in its record, and keeps its bytes as far as they fit. The root may move.
     protected abstract void resizeValue(long bytes);
@@ -89,14 +89,14 @@ public abstract class StreamEditor {
 
     /// Writes an empty stream into a new record of [#EMPTY_STREAM_BYTES].
     protected final void writeEmptyStream() {
-        StreamRoot.initEmpty(root());
+        StreamRoot.initEmpty(rootAddress());
         countChange();
     }
 
     /// A view of the stream, which must exist. It is valid until the stream changes, and all calls return the same
     /// object.
     public StreamContent content() {
-        return content.open(root());
+        return content.open(rootAddress());
     }
 
     /// Changes the consumer groups of the stream.
@@ -111,18 +111,18 @@ public abstract class StreamEditor {
 
     /// The entries from one id up to another, both inclusive. The stream must exist. All calls return the same object.
     public StreamEntries entries(StreamId from, StreamId to) {
-        return entries.open(tree, root(), from, to);
+        return entries.open(tree, rootAddress(), from, to);
     }
 
     /// The entries from one id down to another, both inclusive.
     public StreamEntries entriesBackward(StreamId from, StreamId to) {
-        return entries.openBackward(tree, root(), from, to);
+        return entries.openBackward(tree, rootAddress(), from, to);
     }
 
     /// The id of the last entry; 0-0 if there is none.
     public StreamId lastEntryId() {
         return scratchEntries
-                        .openBackward(tree, root(), StreamId.MAX, StreamId.MIN)
+                        .openBackward(tree, rootAddress(), StreamId.MAX, StreamId.MIN)
                         .next()
                 ? scratchEntries.id()
                 : StreamId.MIN;
@@ -135,94 +135,98 @@ public abstract class StreamEditor {
 
     /// Whether there is an entry with that id.
     public boolean hasEntry(StreamId id) {
-        return scratchEntries.open(tree, root(), id, id).next();
+        return scratchEntries.open(tree, rootAddress(), id, id).next();
     }
 
     /// Like [#hasEntry(StreamId)], which must have been called first; no entry may have been searched or changed
     /// since. Faster for ascending ids.
-    public boolean hasEntryAfterLookup(StreamId id) {
-        return scratchEntries.seek(tree, root(), id);
+    public boolean seekToEntry(StreamId id) {
+        return scratchEntries.seek(tree, rootAddress(), id);
     }
 
     /// The most work, in units of 100 ns, that wide entries add to the search for an id. A search walks over all
     /// their fields. The stream must exist.
-    public long lookupSteps() {
-        return StreamRoot.widestEntryFields(root()) / FIELDS_SKIPPED_PER_STEP;
+    public long workStepsPerLookup() {
+        return StreamRoot.widestEntryFieldCount(rootAddress()) / FIELDS_SKIPPED_PER_STEP;
     }
 
-    /// Like [#lookupSteps()], for finding an entry and writing it to a reply.
-    public long replySteps() {
-        return (long) StreamRoot.widestEntryFields(root()) / FIELDS_WRITTEN_PER_STEP
-                + StreamRoot.largestEntryBytes(root()) / BYTES_WRITTEN_PER_STEP;
+    /// Like [#workStepsPerLookup()], for finding an entry and writing it to a reply.
+    public long workStepsPerEntryReply() {
+        return (long) StreamRoot.widestEntryFieldCount(rootAddress()) / FIELDS_WRITTEN_PER_STEP
+                + StreamRoot.largestEntryBytes(rootAddress()) / BYTES_WRITTEN_PER_STEP;
     }
 
     /// Whether an entry with these names and values is small enough for a chunk.
     ///
-    /// @param words as for [#append]
-    public static boolean isEntrySizeAllowed(IntFunction<Slice> words, int from, int pairs) {
-        return entryBytesMax(textBytes(words, from, pairs), pairs) <= ENTRY_BYTES_MAX;
+    /// @param fieldsAndValues as for [#append]
+    public static boolean isEntrySizeAllowed(IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        return entryBytesMax(textBytes(fieldsAndValues, firstFieldIndex, fieldCount), fieldCount) <= ENTRY_BYTES_MAX;
     }
 
-    private static long textBytes(IntFunction<Slice> words, int from, int pairs) {
+    private static long textBytes(IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
         long bytes = 0;
-        for (int i = 0; i < 2 * pairs; i++) {
-            bytes += words.apply(from + i).length();
+        for (int i = 0; i < 2 * fieldCount; i++) {
+            bytes += fieldsAndValues.apply(firstFieldIndex + i).length();
         }
         return bytes;
     }
 
     /// An upper limit for the size of an entry.
-    private static long entryBytesMax(long textBytes, int pairs) {
-        return textBytes + Listpack.ENTRY_OVERHEAD_MAX * (2L * pairs + NUMBERS_PER_ENTRY_MAX);
+    private static long entryBytesMax(long textBytes, int fieldCount) {
+        return textBytes + Listpack.ENTRY_OVERHEAD_MAX * (2L * fieldCount + NUMBERS_PER_ENTRY_MAX);
     }
 
     /// Adds an entry at the end of the current stream, which must exist. The stream's last id must be smaller than
     /// `id`, and the entry must be [storable][#isEntrySizeAllowed].
     ///
-    /// @param words returns the field names and values in alternation, starting at index `from`
-    public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        long textBytes = textBytes(words, from, pairs);
-        if (!goToLastChunk() || isChunkFull(textBytes, pairs) || (isReplaying() && needsOwnChunk(words, from, pairs))) {
-            addChunk(id, words, from, pairs);
+    /// @param fieldsAndValues returns the field names and values in alternation, starting at index
+    ///     `firstFieldIndex`
+    public void append(StreamId id, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        long textBytes = textBytes(fieldsAndValues, firstFieldIndex, fieldCount);
+        if (!goToLastChunk()
+                || isChunkFull(textBytes, fieldCount)
+                || (isReplaying() && needsOwnChunk(fieldsAndValues, firstFieldIndex, fieldCount))) {
+            addChunk(id, fieldsAndValues, firstFieldIndex, fieldCount);
         } else {
-            appendToChunk(id, words, from, pairs);
+            appendToChunk(id, fieldsAndValues, firstFieldIndex, fieldCount);
         }
-        recordAddedEntry(id, textBytes, pairs);
+        recordAddedEntry(id, textBytes, fieldCount);
     }
 
     /// Like [#append], for an entry from a file. The stream keeps the chunks of that file, whatever limits are
     /// configured. With other chunks, long field names that the entries share could be stored many times as often.
     ///
     /// @param sharedNames null unless the entry is the first of its chunk
-    public void loadEntry(StreamId id, IntFunction<Slice> words, int pairs, @Nullable SharedNames sharedNames) {
-        long textBytes = textBytes(words, 0, pairs);
+    public void loadEntry(
+            StreamId id, IntFunction<Slice> fieldsAndValues, int fieldCount, @Nullable SharedNames sharedNames) {
+        long textBytes = textBytes(fieldsAndValues, 0, fieldCount);
         if (sharedNames != null) {
             long bytes = StreamChunk.emptyChunkBytes(sharedNames.namesAtEvenIndexes(), 0, sharedNames.count());
             if (!fitsInChunk(
-                    bytes, StreamChunk.NUMBERS_IN_MASTER_ENTRY + (long) sharedNames.count(), textBytes, pairs)) {
-                addChunk(id, words, 0, pairs);
-                recordAddedEntry(id, textBytes, pairs);
+                    bytes, StreamChunk.NUMBERS_IN_MASTER_ENTRY + (long) sharedNames.count(), textBytes, fieldCount)) {
+                addChunk(id, fieldsAndValues, 0, fieldCount);
+                recordAddedEntry(id, textBytes, fieldCount);
                 return;
             }
             StreamChunk.createEmpty(allocateChunk(id, bytes), sharedNames.namesAtEvenIndexes(), 0, sharedNames.count());
-            StreamRoot.updateLargestEntrySize(root(), sharedNames.count(), 0);
+            StreamRoot.updateLargestEntrySize(rootAddress(), sharedNames.count(), 0);
         }
-        if (goToLastChunk() && fitsInChunk(textBytes, pairs)) {
-            appendToChunk(id, words, 0, pairs);
+        if (goToLastChunk() && fitsInChunk(textBytes, fieldCount)) {
+            appendToChunk(id, fieldsAndValues, 0, fieldCount);
         } else {
-            addChunk(id, words, 0, pairs);
+            addChunk(id, fieldsAndValues, 0, fieldCount);
         }
-        recordAddedEntry(id, textBytes, pairs);
+        recordAddedEntry(id, textBytes, fieldCount);
     }
 
-    private void recordAddedEntry(StreamId id, long textBytes, int pairs) {
+    private void recordAddedEntry(StreamId id, long textBytes, int fieldCount) {
         countChange();
-        long root = root();
+        long root = rootAddress();
         if (StreamRoot.length(root) == 0) {
             StreamRoot.setId(root, StreamRoot.FIRST_ID_OFFSET, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
-        StreamRoot.updateLargestEntrySize(root, pairs, textBytes);
+        StreamRoot.updateLargestEntrySize(root, fieldCount, textBytes);
         StreamRoot.setEntriesAdded(root, incrementSaturating(StreamRoot.entriesAdded(root)));
         StreamRoot.setId(root, StreamRoot.LAST_ID_OFFSET, id.ms(), id.seq());
     }
@@ -232,13 +236,15 @@ public abstract class StreamEditor {
         return counter == Long.MAX_VALUE ? counter : counter + 1;
     }
 
-    private boolean isChunkFull(long textBytes, int pairs) {
-        EncodingConfig limits = chunkLimits();
+    private boolean isChunkFull(long textBytes, int fieldCount) {
+        EncodingConfig limits = encodingLimits();
         long bytesMax = limits.streamNodeBytesMax();
         long entriesMax = limits.streamNodeEntriesMax();
-        return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
-                || !fitsInChunk(textBytes, pairs)
-                || (entriesMax > 0 && StreamChunk.liveCount(chunk) + StreamChunk.deletedCount(chunk) >= entriesMax);
+        return (bytesMax > 0 && Listpack.bytes(currentChunkAddress) + Math.max(textBytes, fieldCount) >= bytesMax)
+                || !fitsInChunk(textBytes, fieldCount)
+                || (entriesMax > 0
+                        && StreamChunk.liveCount(currentChunkAddress) + StreamChunk.deletedCount(currentChunkAddress)
+                                >= entriesMax);
     }
 
     /// Whether an entry consists mostly of names that the chunk does not share, and a new chunk for them is worth it.
@@ -249,98 +255,117 @@ public abstract class StreamEditor {
     ///
     /// - The new names have taken about [#REPEATED_NAMES_BYTES_MIN], so short ones cannot keep out long ones.
     /// - The entries take twice as much as the shared names, which a later chunk may have to store again.
-    private boolean needsOwnChunk(IntFunction<Slice> words, int from, int pairs) {
-        if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
+    private boolean needsOwnChunk(IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        if (StreamChunk.hasSameFields(currentChunkAddress, fieldsAndValues, firstFieldIndex, fieldCount)) {
             return false;
         }
-        long ownBytes = StreamChunk.ownFieldsEntryBytes(0, 0, words, from, pairs);
-        long namesBytes = ownBytes - StreamChunk.sameFieldsEntryBytes(0, 0, words, from, pairs);
+        long ownBytes = StreamChunk.ownFieldsEntryBytes(0, 0, fieldsAndValues, firstFieldIndex, fieldCount);
+        long namesBytes =
+                ownBytes - StreamChunk.sameFieldsEntryBytes(0, 0, fieldsAndValues, firstFieldIndex, fieldCount);
         if (2 * namesBytes <= ownBytes) {
             return false;
         }
-        long repeats = (REPEATED_NAMES_BYTES_MIN + namesBytes / 2) / namesBytes;
+        long repeatsRequired = (REPEATED_NAMES_BYTES_MIN + namesBytes / 2) / namesBytes;
         // An element takes at least two bytes, so the entries in longer gaps outweigh the names.
-        return StreamChunk.lastEntriesRepeatFieldNames(chunk, repeats, ownBytes / 2, words, from, pairs)
-                && Listpack.bytes(chunk) + namesBytes >= 3 * StreamChunk.sharedNamesBytes(chunk);
+        return StreamChunk.lastEntriesRepeatFieldNames(
+                        currentChunkAddress,
+                        repeatsRequired,
+                        ownBytes / 2,
+                        fieldsAndValues,
+                        firstFieldIndex,
+                        fieldCount)
+                && Listpack.bytes(currentChunkAddress) + namesBytes
+                        >= 3 * StreamChunk.sharedNamesBytes(currentChunkAddress);
     }
 
-    private boolean fitsInChunk(long textBytes, int pairs) {
-        return fitsInChunk(Listpack.bytes(chunk), Listpack.count(chunk), textBytes, pairs);
+    private boolean fitsInChunk(long textBytes, int fieldCount) {
+        return fitsInChunk(
+                Listpack.bytes(currentChunkAddress), Listpack.count(currentChunkAddress), textBytes, fieldCount);
     }
 
     /// Whether an entry fits into a chunk of this size.
-    private static boolean fitsInChunk(long chunkBytes, long chunkElements, long textBytes, int pairs) {
-        return chunkBytes + entryBytesMax(textBytes, pairs) <= CHUNK_BYTES_MAX
-                && chunkElements + 2L * pairs + NUMBERS_PER_ENTRY_MAX <= CHUNK_ELEMENTS_MAX;
+    private static boolean fitsInChunk(long chunkBytes, long chunkElements, long textBytes, int fieldCount) {
+        return chunkBytes + entryBytesMax(textBytes, fieldCount) <= CHUNK_BYTES_MAX
+                && chunkElements + 2L * fieldCount + NUMBERS_PER_ENTRY_MAX <= CHUNK_ELEMENTS_MAX;
     }
 
-    private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        chunk = allocateChunk(id, StreamChunk.newChunkBytes(words, from, pairs));
+    private void addChunk(StreamId id, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        currentChunkAddress =
+                allocateChunk(id, StreamChunk.newChunkBytes(fieldsAndValues, firstFieldIndex, fieldCount));
         chunkBaseIdMs = id.ms();
         chunkBaseIdSeq = id.seq();
-        StreamChunk.create(chunk, words, from, pairs);
+        StreamChunk.create(currentChunkAddress, fieldsAndValues, firstFieldIndex, fieldCount);
     }
 
     /// Returns the address of a new chunk, which the caller must write.
     private long allocateChunk(StreamId id, long bytes) {
-        if (StreamRoot.chunkTreeOrMarker(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
+        if (StreamRoot.chunkTreeOrMarker(rootAddress()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
             resizeValue(StreamRoot.BYTES + bytes);
-            StreamRoot.setInlineChunkId(root(), id.ms(), id.seq());
-            StreamRoot.setChunkTreeOrMarker(root(), StreamRoot.INLINE_CHUNK);
-            return StreamRoot.inlineChunk(root());
+            StreamRoot.setInlineChunkId(rootAddress(), id.ms(), id.seq());
+            StreamRoot.setChunkTreeOrMarker(rootAddress(), StreamRoot.INLINE_CHUNK);
+            return StreamRoot.inlineChunkAddress(rootAddress());
         }
-        if (StreamRoot.chunkTreeOrMarker(root()) == StreamRoot.INLINE_CHUNK) {
+        if (StreamRoot.chunkTreeOrMarker(rootAddress()) == StreamRoot.INLINE_CHUNK) {
             moveInlineChunkToTree();
         }
-        long added = cache.allocate(bytes);
+        long chunkAddress = cache.allocate(bytes);
         StreamRoot.setChunkTreeOrMarker(
-                root(), tree.insert(StreamRoot.chunkTreeOrMarker(root()), id.ms(), id.seq(), added));
-        return added;
+                rootAddress(),
+                tree.insert(StreamRoot.chunkTreeOrMarker(rootAddress()), id.ms(), id.seq(), chunkAddress));
+        return chunkAddress;
     }
 
     /// Moves the chunk in the key's record to a block of its own.
     private void moveInlineChunkToTree() {
-        long inline = StreamRoot.inlineChunk(root());
-        long block = StreamMemory.copyBlock(cache, inline, StreamChunk.blockBytes(inline));
+        long inlineChunkAddress = StreamRoot.inlineChunkAddress(rootAddress());
+        long block = StreamMemory.copyBlock(cache, inlineChunkAddress, StreamChunk.blockBytes(inlineChunkAddress));
         StreamRoot.setChunkTreeOrMarker(
-                root(), tree.insert(0, StreamRoot.inlineChunkIdMs(root()), StreamRoot.inlineChunkIdSeq(root()), block));
+                rootAddress(),
+                tree.insert(
+                        0,
+                        StreamRoot.inlineChunkIdMs(rootAddress()),
+                        StreamRoot.inlineChunkIdSeq(rootAddress()),
+                        block));
         resizeValue(StreamRoot.BYTES);
     }
 
-    private void appendToChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        long ms = id.ms() - chunkBaseIdMs;
-        long seq = id.seq() - chunkBaseIdSeq;
-        boolean isSame = StreamChunk.hasSameFields(chunk, words, from, pairs);
-        long live = StreamChunk.liveCount(chunk) + 1;
-        long deleted = StreamChunk.deletedCount(chunk);
-        long entryBytes = isSame
-                ? StreamChunk.sameFieldsEntryBytes(ms, seq, words, from, pairs)
-                : StreamChunk.ownFieldsEntryBytes(ms, seq, words, from, pairs);
-        resizeChunk(StreamChunk.blockBytes(chunk, live + deleted) + entryBytes);
-        StreamChunk.setCounts(chunk, live, deleted);
-        if (isSame) {
-            StreamChunk.appendWithSameFields(chunk, ms, seq, words, from, pairs);
+    private void appendToChunk(StreamId id, IntFunction<Slice> fieldsAndValues, int firstFieldIndex, int fieldCount) {
+        long msDelta = id.ms() - chunkBaseIdMs;
+        long seqDelta = id.seq() - chunkBaseIdSeq;
+        boolean hasSameFields =
+                StreamChunk.hasSameFields(currentChunkAddress, fieldsAndValues, firstFieldIndex, fieldCount);
+        long liveCount = StreamChunk.liveCount(currentChunkAddress) + 1;
+        long deletedCount = StreamChunk.deletedCount(currentChunkAddress);
+        long entryBytes = hasSameFields
+                ? StreamChunk.sameFieldsEntryBytes(msDelta, seqDelta, fieldsAndValues, firstFieldIndex, fieldCount)
+                : StreamChunk.ownFieldsEntryBytes(msDelta, seqDelta, fieldsAndValues, firstFieldIndex, fieldCount);
+        resizeChunk(StreamChunk.blockBytes(currentChunkAddress, liveCount + deletedCount) + entryBytes);
+        StreamChunk.setCounts(currentChunkAddress, liveCount, deletedCount);
+        if (hasSameFields) {
+            StreamChunk.appendWithSameFields(
+                    currentChunkAddress, msDelta, seqDelta, fieldsAndValues, firstFieldIndex, fieldCount);
         } else {
-            StreamChunk.appendWithOwnFields(chunk, ms, seq, words, from, pairs);
+            StreamChunk.appendWithOwnFields(
+                    currentChunkAddress, msDelta, seqDelta, fieldsAndValues, firstFieldIndex, fieldCount);
         }
     }
 
     /// Goes to the last chunk; returns whether there is one.
     private boolean goToLastChunk() {
-        return StreamRoot.hasChunkTree(root())
-                ? goToChunkAtCursor(tree.seekLast(StreamRoot.chunkTreeOrMarker(root()), cursor))
+        return StreamRoot.hasChunkTree(rootAddress())
+                ? goToChunkAtCursor(tree.seekLast(StreamRoot.chunkTreeOrMarker(rootAddress()), cursor))
                 : goToInlineChunk();
     }
 
     private boolean goToFirstChunk() {
-        return StreamRoot.hasChunkTree(root())
-                ? goToChunkAtCursor(cursor.seekFirst(StreamRoot.chunkTreeOrMarker(root())))
+        return StreamRoot.hasChunkTree(rootAddress())
+                ? goToChunkAtCursor(cursor.seekFirst(StreamRoot.chunkTreeOrMarker(rootAddress())))
                 : goToInlineChunk();
     }
 
     private boolean goToChunkAtCursor(boolean found) {
         if (found) {
-            chunk = cursor.item();
+            currentChunkAddress = cursor.item();
             chunkBaseIdMs = cursor.keyHigh();
             chunkBaseIdSeq = cursor.keyLow();
         }
@@ -348,39 +373,45 @@ public abstract class StreamEditor {
     }
 
     private boolean goToInlineChunk() {
-        if (StreamRoot.chunkTreeOrMarker(root()) == StreamRoot.NO_CHUNK) {
+        if (StreamRoot.chunkTreeOrMarker(rootAddress()) == StreamRoot.NO_CHUNK) {
             return false;
         }
-        chunk = StreamRoot.inlineChunk(root());
-        chunkBaseIdMs = StreamRoot.inlineChunkIdMs(root());
-        chunkBaseIdSeq = StreamRoot.inlineChunkIdSeq(root());
+        currentChunkAddress = StreamRoot.inlineChunkAddress(rootAddress());
+        chunkBaseIdMs = StreamRoot.inlineChunkIdMs(rootAddress());
+        chunkBaseIdSeq = StreamRoot.inlineChunkIdSeq(rootAddress());
         return true;
     }
 
     /// Changes the size of the chunk's block and keeps its content, as far as it fits.
     private void resizeChunk(long bytes) {
-        if (!StreamRoot.hasChunkTree(root())) {
+        if (!StreamRoot.hasChunkTree(rootAddress())) {
             resizeValue(StreamRoot.BYTES + bytes);
-            chunk = StreamRoot.inlineChunk(root());
+            currentChunkAddress = StreamRoot.inlineChunkAddress(rootAddress());
             return;
         }
-        long resized = StreamMemory.resizeBlock(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
-        if (resized != chunk) {
-            tree.replaceItem(StreamRoot.chunkTreeOrMarker(root()), chunkBaseIdMs, chunkBaseIdSeq, chunk, resized);
-            chunk = resized;
+        long resizedChunkAddress = StreamMemory.resizeBlock(
+                cache, currentChunkAddress, StreamChunk.blockBytes(currentChunkAddress), bytes);
+        if (resizedChunkAddress != currentChunkAddress) {
+            tree.replaceItem(
+                    StreamRoot.chunkTreeOrMarker(rootAddress()),
+                    chunkBaseIdMs,
+                    chunkBaseIdSeq,
+                    currentChunkAddress,
+                    resizedChunkAddress);
+            currentChunkAddress = resizedChunkAddress;
         }
     }
 
     /// Called after entries of the chunk were marked as deleted: removes the chunk if all of its entries are.
     private void onEntriesMarkedDeleted(long count) {
-        StreamRoot.setLength(root(), StreamRoot.length(root()) - count);
-        long live = StreamChunk.liveCount(chunk) - count;
-        if (live == 0) {
+        StreamRoot.setLength(rootAddress(), StreamRoot.length(rootAddress()) - count);
+        long liveCount = StreamChunk.liveCount(currentChunkAddress) - count;
+        if (liveCount == 0) {
             removeChunk();
             return;
         }
-        StreamChunk.setCounts(chunk, live, StreamChunk.deletedCount(chunk) + count);
-        if (isReplaying() && 4 * StreamChunk.unusedBytes(chunk) >= Listpack.bytes(chunk)) {
+        StreamChunk.setCounts(currentChunkAddress, liveCount, StreamChunk.deletedCount(currentChunkAddress) + count);
+        if (isReplaying() && 4 * StreamChunk.unusedBytes(currentChunkAddress) >= Listpack.bytes(currentChunkAddress)) {
             rebuildChunk();
         }
     }
@@ -392,72 +423,78 @@ public abstract class StreamEditor {
     /// The remaining entries are added anew. [#needsOwnChunk] may have let them store their names for the sake of
     /// shared names that are now unused, and that may take only a third of the chunk.
     private void rebuildChunk() {
-        long bytes = StreamChunk.blockBytes(chunk);
-        long copy = StreamMemory.copyBlock(cache, chunk, bytes);
-        var remaining = scratchEntries.openDetachedChunk(copy, chunkBaseIdMs, chunkBaseIdSeq);
-        IntFunction<Slice> words = remaining::nameOrValueAt;
-        var last = lastIdOfChunk();
+        long bytes = StreamChunk.blockBytes(currentChunkAddress);
+        long chunkCopyAddress = StreamMemory.copyBlock(cache, currentChunkAddress, bytes);
+        var remaining = scratchEntries.openDetachedChunk(chunkCopyAddress, chunkBaseIdMs, chunkBaseIdSeq);
+        IntFunction<Slice> fieldsAndValues = remaining::nameOrValueAt;
+        var lastId = lastIdOfChunk();
         removeChunk();
         for (boolean isFirst = true; remaining.next(); isFirst = false) {
-            int pairs = remaining.fieldCount();
-            if (isFirst || !fitsInChunk(textBytes(words, 0, pairs), pairs) || needsOwnChunk(words, 0, pairs)) {
-                addChunk(remaining.id(), words, 0, pairs);
+            int fieldCount = remaining.fieldCount();
+            if (isFirst
+                    || !fitsInChunk(textBytes(fieldsAndValues, 0, fieldCount), fieldCount)
+                    || needsOwnChunk(fieldsAndValues, 0, fieldCount)) {
+                addChunk(remaining.id(), fieldsAndValues, 0, fieldCount);
             } else {
-                appendToChunk(remaining.id(), words, 0, pairs);
+                appendToChunk(remaining.id(), fieldsAndValues, 0, fieldCount);
             }
         }
-        appendPlaceholders(StreamChunk.placeholderCount(copy), last);
-        cache.free(copy, bytes);
+        appendPlaceholders(StreamChunk.placeholderCount(chunkCopyAddress), lastId);
+        cache.free(chunkCopyAddress, bytes);
     }
 
     private void appendPlaceholders(long count, StreamId id) {
-        long ms = id.ms() - chunkBaseIdMs;
-        long seq = id.seq() - chunkBaseIdSeq;
-        long live = StreamChunk.liveCount(chunk);
-        resizeChunk(StreamChunk.blockBytes(chunk, live + count) + count * StreamChunk.placeholderBytes(ms, seq));
-        StreamChunk.setCounts(chunk, live, count);
+        long msDelta = id.ms() - chunkBaseIdMs;
+        long seqDelta = id.seq() - chunkBaseIdSeq;
+        long liveCount = StreamChunk.liveCount(currentChunkAddress);
+        resizeChunk(StreamChunk.blockBytes(currentChunkAddress, liveCount + count)
+                + count * StreamChunk.placeholderBytes(msDelta, seqDelta));
+        StreamChunk.setCounts(currentChunkAddress, liveCount, count);
         for (int i = 0; i < count; i++) {
-            StreamChunk.appendPlaceholder(chunk, ms, seq);
+            StreamChunk.appendPlaceholder(currentChunkAddress, msDelta, seqDelta);
         }
     }
 
     private void removeChunk() {
-        if (StreamRoot.hasChunkTree(root())) {
-            cache.free(chunk, StreamChunk.blockBytes(chunk));
+        if (StreamRoot.hasChunkTree(rootAddress())) {
+            cache.free(currentChunkAddress, StreamChunk.blockBytes(currentChunkAddress));
             StreamRoot.setChunkTreeOrMarker(
-                    root(),
+                    rootAddress(),
                     tree.remove(
-                            StreamRoot.chunkTreeOrMarker(root()), chunkBaseIdMs, chunkBaseIdSeq, CountedTree.NO_ITEM));
+                            StreamRoot.chunkTreeOrMarker(rootAddress()),
+                            chunkBaseIdMs,
+                            chunkBaseIdSeq,
+                            CountedTree.NO_ITEM));
         } else {
-            StreamRoot.setChunkTreeOrMarker(root(), StreamRoot.NO_CHUNK);
+            StreamRoot.setChunkTreeOrMarker(rootAddress(), StreamRoot.NO_CHUNK);
             resizeValue(StreamRoot.BYTES);
         }
     }
 
     /// Deletes an entry of the current stream, which must exist; returns whether there was such an entry.
     public boolean deleteEntry(StreamId id) {
-        if (!scratchEntries.open(tree, root(), id, id).next()) {
+        if (!scratchEntries.open(tree, rootAddress(), id, id).next()) {
             return false;
         }
         countChange();
-        chunk = scratchEntries.chunk();
+        currentChunkAddress = scratchEntries.chunkAddress();
         chunkBaseIdMs = scratchEntries.chunkBaseIdMs();
         chunkBaseIdSeq = scratchEntries.chunkBaseIdSeq();
-        StreamChunk.markDeleted(chunk, scratchEntries.entryAddress());
+        StreamChunk.markDeleted(currentChunkAddress, scratchEntries.entryAddress());
         onEntriesMarkedDeleted(1);
-        if (id.isAfter(StreamRoot.id(root(), StreamRoot.MAX_DELETED_ID_OFFSET))) {
-            StreamRoot.setId(root(), StreamRoot.MAX_DELETED_ID_OFFSET, id.ms(), id.seq());
+        if (id.isAfter(StreamRoot.id(rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET))) {
+            StreamRoot.setId(rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET, id.ms(), id.seq());
         }
-        if (id.equals(StreamRoot.id(root(), StreamRoot.FIRST_ID_OFFSET))) {
+        if (id.equals(StreamRoot.id(rootAddress(), StreamRoot.FIRST_ID_OFFSET))) {
             updateFirstId();
         }
         return true;
     }
 
     private void updateFirstId() {
-        boolean hasEntry = scratchEntries.openAll(root()).next();
+        boolean hasEntry = scratchEntries.openAll(rootAddress()).next();
         StreamRoot.setId(
-                root(),
+                rootAddress(),
                 StreamRoot.FIRST_ID_OFFSET,
                 hasEntry ? scratchEntries.idMs() : 0,
                 hasEntry ? scratchEntries.idSeq() : 0);
@@ -468,106 +505,112 @@ public abstract class StreamEditor {
         if (!exists()) {
             return 0;
         }
-        long removed = trim.pendingEntryPolicy() == StreamTrim.References.ACKNOWLEDGED
+        long removedCount = trim.pendingEntryPolicy() == StreamTrim.References.ACKNOWLEDGED
                 ? trimAcknowledged(trim)
                 : trimChunks(trim);
-        if (removed > 0) {
+        if (removedCount > 0) {
             countChange();
             updateFirstId();
         }
-        return removed;
+        return removedCount;
     }
 
     private long trimChunks(StreamTrim trim) {
-        long removed = 0;
-        boolean removesReferences = trim.pendingEntryPolicy() == StreamTrim.References.DELETE;
-        while (isTooLong(trim, 0) && goToFirstChunk()) {
-            long live = StreamChunk.liveCount(chunk);
-            if (trim.limit() > 0 && removed + live > trim.limit()) {
-                return removed;
+        long removedCount = 0;
+        boolean removesPendingEntries = trim.pendingEntryPolicy() == StreamTrim.References.DELETE;
+        while (mayNeedTrimming(trim, 0) && goToFirstChunk()) {
+            long liveCount = StreamChunk.liveCount(currentChunkAddress);
+            if (trim.removedEntriesMax() > 0 && removedCount + liveCount > trim.removedEntriesMax()) {
+                return removedCount;
             }
-            if (!isWholeChunkTrimmed(trim, live)) {
-                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, removesReferences);
-                removed += trimmed;
-                if (trimmed < live) {
-                    return removed;
+            if (!isWholeChunkTrimmed(trim, liveCount)) {
+                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, removesPendingEntries);
+                removedCount += trimmed;
+                if (trimmed < liveCount) {
+                    return removedCount;
                 }
                 continue; // after XSETID, a deleted entry can have a greater id than those of the next chunk
             }
-            if (removesReferences) {
+            if (removesPendingEntries) {
                 removeReferencesToChunk();
             }
             removeChunk();
-            StreamRoot.setLength(root(), StreamRoot.length(root()) - live);
-            removed += live;
+            StreamRoot.setLength(rootAddress(), StreamRoot.length(rootAddress()) - liveCount);
+            removedCount += liveCount;
         }
-        return removed;
+        return removedCount;
     }
 
     /// Whether the stream is still too long after this many entries were marked as deleted.
-    private boolean isTooLong(StreamTrim trim, long markedDeletedCount) {
-        return trim.isByMinId() || StreamRoot.length(root()) - markedDeletedCount > trim.maxLength();
+    private boolean mayNeedTrimming(StreamTrim trim, long markedDeletedCount) {
+        return trim.isByMinId() || StreamRoot.length(rootAddress()) - markedDeletedCount > trim.maxLength();
     }
 
     /// Whether all entries of the chunk must be removed.
-    private boolean isWholeChunkTrimmed(StreamTrim trim, long live) {
+    private boolean isWholeChunkTrimmed(StreamTrim trim, long liveCount) {
         if (!trim.isByMinId()) {
-            return StreamRoot.length(root()) - live >= trim.maxLength();
+            return StreamRoot.length(rootAddress()) - liveCount >= trim.maxLength();
         }
         return lastIdOfChunk().isBefore(trim.minId());
     }
 
     /// The id of the chunk's last entry, which may be deleted.
     private StreamId lastIdOfChunk() {
-        long ms = Listpack.next(StreamChunk.lastEntry(chunk));
-        return new StreamId(chunkBaseIdMs + Listpack.number(ms), chunkBaseIdSeq + Listpack.number(Listpack.next(ms)));
+        long msDeltaAddress = Listpack.next(StreamChunk.lastEntry(currentChunkAddress));
+        return new StreamId(
+                chunkBaseIdMs + Listpack.number(msDeltaAddress),
+                chunkBaseIdSeq + Listpack.number(Listpack.next(msDeltaAddress)));
     }
 
-    private long trimInChunk(StreamTrim trim, boolean removesReferences) {
-        long first = chunk;
-        long flagged = 0;
-        scratchEntries.openAll(root());
-        while (scratchEntries.next() && scratchEntries.chunk() == first && shouldTrimEntry(trim, flagged)) {
-            StreamChunk.markDeleted(first, scratchEntries.entryAddress());
-            if (removesReferences) {
+    private long trimInChunk(StreamTrim trim, boolean removesPendingEntries) {
+        long firstChunkAddress = currentChunkAddress;
+        long markedDeletedCount = 0;
+        scratchEntries.openAll(rootAddress());
+        while (scratchEntries.next()
+                && scratchEntries.chunkAddress() == firstChunkAddress
+                && shouldTrimEntry(trim, markedDeletedCount)) {
+            StreamChunk.markDeleted(firstChunkAddress, scratchEntries.entryAddress());
+            if (removesPendingEntries) {
                 groups.acknowledgeInAllGroups(scratchEntries.idMs(), scratchEntries.idSeq());
             }
-            flagged++;
+            markedDeletedCount++;
         }
-        if (flagged > 0) {
-            onEntriesMarkedDeleted(flagged);
+        if (markedDeletedCount > 0) {
+            onEntriesMarkedDeleted(markedDeletedCount);
         }
-        return flagged;
+        return markedDeletedCount;
     }
 
     private boolean shouldTrimEntry(StreamTrim trim, long markedDeletedCount) {
-        return trim.isByMinId() ? scratchEntries.id().isBefore(trim.minId()) : isTooLong(trim, markedDeletedCount);
+        return trim.isByMinId()
+                ? scratchEntries.id().isBefore(trim.minId())
+                : mayNeedTrimming(trim, markedDeletedCount);
     }
 
     private void removeReferencesToChunk() {
-        long first = chunk;
-        scratchEntries.openAll(root());
-        while (scratchEntries.next() && scratchEntries.chunk() == first) {
+        long firstChunkAddress = currentChunkAddress;
+        scratchEntries.openAll(rootAddress());
+        while (scratchEntries.next() && scratchEntries.chunkAddress() == firstChunkAddress) {
             groups.acknowledgeInAllGroups(scratchEntries.idMs(), scratchEntries.idSeq());
         }
     }
 
     /// Checks one entry after the other, and skips those that a group has not received or acknowledged yet.
     private long trimAcknowledged(StreamTrim trim) {
-        var deletedBefore = StreamRoot.id(root(), StreamRoot.MAX_DELETED_ID_OFFSET);
-        long removed = 0;
-        long surplus = StreamRoot.length(root()) - trim.maxLength();
+        var originalMaxDeletedId = StreamRoot.id(rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET);
+        long removedCount = 0;
+        long surplus = StreamRoot.length(rootAddress()) - trim.maxLength();
         var from = StreamId.MIN;
         while ((trim.isByMinId() || surplus > 0)
-                && (trim.limit() == 0 || removed < trim.limit())
-                && scratchEntries.open(tree, root(), from, StreamId.MAX).next()) {
+                && (trim.removedEntriesMax() == 0 || removedCount < trim.removedEntriesMax())
+                && scratchEntries.open(tree, rootAddress(), from, StreamId.MAX).next()) {
             var id = scratchEntries.id();
             if (trim.isByMinId() && !id.isBefore(trim.minId())) {
                 break;
             }
             if (!groups.isNeededByAnyGroup(id)) {
                 deleteEntry(id);
-                removed++;
+                removedCount++;
                 surplus--;
             }
             if (id.equals(StreamId.MAX)) {
@@ -575,8 +618,9 @@ public abstract class StreamEditor {
             }
             from = id.next();
         }
-        StreamRoot.setId(root(), StreamRoot.MAX_DELETED_ID_OFFSET, deletedBefore.ms(), deletedBefore.seq());
-        return removed;
+        StreamRoot.setId(
+                rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET, originalMaxDeletedId.ms(), originalMaxDeletedId.seq());
+        return removedCount;
     }
 
     /// Sets the metadata of the current stream.
@@ -584,11 +628,12 @@ public abstract class StreamEditor {
     /// @param maxDeletedId lowered to `lastId` if it is greater, because XSETID could not restore that
     public void setMetadata(StreamId lastId, long entriesAdded, StreamId maxDeletedId) {
         countChange();
-        StreamRoot.setId(root(), StreamRoot.LAST_ID_OFFSET, lastId.ms(), lastId.seq());
+        StreamRoot.setId(rootAddress(), StreamRoot.LAST_ID_OFFSET, lastId.ms(), lastId.seq());
         StreamRoot.setEntriesAdded(
-                root(), Math.max(entriesAdded, StreamRoot.length(root()))); // RESTORE may pass any number
-        var lower = maxDeletedId.isAfter(lastId) ? lastId : maxDeletedId;
-        StreamRoot.setId(root(), StreamRoot.MAX_DELETED_ID_OFFSET, lower.ms(), lower.seq());
+                rootAddress(), Math.max(entriesAdded, StreamRoot.length(rootAddress()))); // RESTORE may pass any number
+        var clampedMaxDeletedId = maxDeletedId.isAfter(lastId) ? lastId : maxDeletedId;
+        StreamRoot.setId(
+                rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET, clampedMaxDeletedId.ms(), clampedMaxDeletedId.seq());
         groups.clampAllEntriesRead();
     }
 }

@@ -11,13 +11,13 @@ import io.redpoll.platform.bytes.Slice;
 /// The entries must not change meanwhile. The object is reused, by one thread at a time. Each entry is valid until the
 /// next one.
 public final class StreamEntries {
-    private final TreeCursor cursor = new TreeCursor();
-    private final ListpackText nameText = new ListpackText();
-    private final ListpackText valueText = new ListpackText();
+    private final TreeCursor chunkCursor = new TreeCursor();
+    private final ListpackText nameDecoder = new ListpackText();
+    private final ListpackText valueDecoder = new ListpackText();
     private final StreamIdText idText = new StreamIdText();
 
     private boolean isBackward;
-    private boolean hasTree;
+    private boolean hasChunkTree;
 
     // The first and the last id, both inclusive, in the order of the iteration.
     private long fromMs;
@@ -27,60 +27,60 @@ public final class StreamEntries {
 
     // The current chunk, and two positions in its listpack: the first field name in its master entry, and the
     // start of the next entry.
-    private long chunk;
+    private long chunkAddress;
     private long chunkBaseIdMs;
     private long chunkBaseIdSeq;
-    private long masterNamesAddress;
-    private int masterNameCount;
+    private long sharedNamesAddress;
+    private int sharedNameCount;
     private long nextEntryAddress;
 
     // The current entry, identified by the position of its flags, and the fields that were not read yet.
     private long entryAddress;
-    private int flags;
+    private int entryFlags;
     private long idMs;
     private long idSeq;
     private int fieldCount;
     private int fieldsLeft;
     private long readAddress;
-    private long nextMasterNameAddress;
+    private long nextSharedNameAddress;
     private long nameAddress;
     private long valueAddress;
 
     /// Begins before the first entry.
-    StreamEntries openAll(long root) {
+    StreamEntries openAll(long rootAddress) {
         setRange(StreamId.MIN, StreamId.MAX);
         isBackward = false;
-        if (resetIteration(root)) {
-            cursor.seekFirst(StreamRoot.chunkTreeOrMarker(root));
+        if (resetIteration(rootAddress)) {
+            chunkCursor.seekFirst(StreamRoot.chunkTreeOrMarker(rootAddress));
             enterChunkAtCursor();
         }
         return this;
     }
 
     /// Begins before the first entry of a chunk that belongs to no stream.
-    StreamEntries openDetachedChunk(long detached, long detachedMs, long detachedSeq) {
+    StreamEntries openDetachedChunk(long detachedChunkAddress, long baseIdMs, long baseIdSeq) {
         setRange(StreamId.MIN, StreamId.MAX);
         isBackward = false;
-        hasTree = false;
-        enterChunk(detached, detachedMs, detachedSeq);
+        hasChunkTree = false;
+        enterChunk(detachedChunkAddress, baseIdMs, baseIdSeq);
         return this;
     }
 
     /// Begins before the first entry from `from` on; ends after `to`.
-    StreamEntries open(CountedTree tree, long root, StreamId from, StreamId to) {
+    StreamEntries open(CountedTree tree, long rootAddress, StreamId from, StreamId to) {
         setRange(from, to);
         isBackward = false;
         if (StreamId.compare(
                         fromMs,
                         fromSeq,
-                        StreamRoot.idMs(root, StreamRoot.LAST_ID_OFFSET),
-                        StreamRoot.idSeq(root, StreamRoot.LAST_ID_OFFSET))
+                        StreamRoot.idMs(rootAddress, StreamRoot.LAST_ID_OFFSET),
+                        StreamRoot.idSeq(rootAddress, StreamRoot.LAST_ID_OFFSET))
                 > 0) {
-            chunk = 0; // the usual case for a reader that is up to date
-        } else if (resetIteration(root)) {
-            long chunks = StreamRoot.chunkTreeOrMarker(root);
-            if (!tree.seekAtMost(chunks, from.ms(), from.seq(), cursor)) {
-                cursor.seekFirst(chunks);
+            chunkAddress = 0; // the usual case for a reader that is up to date
+        } else if (resetIteration(rootAddress)) {
+            long chunkTreeRoot = StreamRoot.chunkTreeOrMarker(rootAddress);
+            if (!tree.seekAtMost(chunkTreeRoot, from.ms(), from.seq(), chunkCursor)) {
+                chunkCursor.seekFirst(chunkTreeRoot);
             }
             enterChunkAtCursor();
         }
@@ -89,30 +89,30 @@ public final class StreamEntries {
 
     /// Goes to the entry with this id, and returns whether it exists. The search continues from the current entry if
     /// that is an earlier one of the same chunk. The iteration must have been opened forward, on the same stream.
-    boolean seek(CountedTree tree, long root, StreamId id) {
-        if (chunk != 0
+    boolean seek(CountedTree tree, long rootAddress, StreamId id) {
+        if (chunkAddress != 0
                 && entryAddress != 0
                 && StreamId.compare(idMs, idSeq, id.ms(), id.seq()) < 0
-                && isInChunk(tree, root, id)) {
+                && isInCurrentChunk(tree, rootAddress, id)) {
             setRange(id, id);
         } else {
-            open(tree, root, id, id);
+            open(tree, rootAddress, id, id);
         }
         return next();
     }
 
-    private boolean isInChunk(CountedTree tree, long root, StreamId id) {
-        return !hasTree
-                || (tree.seekAtMost(StreamRoot.chunkTreeOrMarker(root), id.ms(), id.seq(), cursor)
-                        && cursor.item() == chunk);
+    private boolean isInCurrentChunk(CountedTree tree, long rootAddress, StreamId id) {
+        return !hasChunkTree
+                || (tree.seekAtMost(StreamRoot.chunkTreeOrMarker(rootAddress), id.ms(), id.seq(), chunkCursor)
+                        && chunkCursor.item() == chunkAddress);
     }
 
     /// Begins after the last entry up to `from`, and goes back to `to`.
-    StreamEntries openBackward(CountedTree tree, long root, StreamId from, StreamId to) {
+    StreamEntries openBackward(CountedTree tree, long rootAddress, StreamId from, StreamId to) {
         setRange(from, to);
         isBackward = true;
-        if (resetIteration(root)) {
-            if (tree.seekAtMost(StreamRoot.chunkTreeOrMarker(root), from.ms(), from.seq(), cursor)) {
+        if (resetIteration(rootAddress)) {
+            if (tree.seekAtMost(StreamRoot.chunkTreeOrMarker(rootAddress), from.ms(), from.seq(), chunkCursor)) {
                 enterChunkAtCursor();
             }
         }
@@ -128,59 +128,61 @@ public final class StreamEntries {
 
     /// Resets the iteration, and enters the stream's chunk if there is only one. Returns whether the chunks are in a
     /// tree.
-    private boolean resetIteration(long root) {
+    private boolean resetIteration(long rootAddress) {
         entryAddress = 0;
-        chunk = 0;
-        hasTree = StreamRoot.hasChunkTree(root);
-        if (StreamRoot.chunkTreeOrMarker(root) == StreamRoot.INLINE_CHUNK) {
+        chunkAddress = 0;
+        hasChunkTree = StreamRoot.hasChunkTree(rootAddress);
+        if (StreamRoot.chunkTreeOrMarker(rootAddress) == StreamRoot.INLINE_CHUNK) {
             enterChunk(
-                    StreamRoot.inlineChunk(root), StreamRoot.inlineChunkIdMs(root), StreamRoot.inlineChunkIdSeq(root));
+                    StreamRoot.inlineChunkAddress(rootAddress),
+                    StreamRoot.inlineChunkIdMs(rootAddress),
+                    StreamRoot.inlineChunkIdSeq(rootAddress));
         }
-        return hasTree;
+        return hasChunkTree;
     }
 
     private void enterChunkAtCursor() {
-        enterChunk(cursor.item(), cursor.keyHigh(), cursor.keyLow());
+        enterChunk(chunkCursor.item(), chunkCursor.keyHigh(), chunkCursor.keyLow());
     }
 
-    private void enterChunk(long entered, long enteredMs, long enteredSeq) {
-        if (!isBackward && StreamId.compare(enteredMs, enteredSeq, toMs, toSeq) > 0) {
-            chunk = 0;
+    private void enterChunk(long newChunkAddress, long baseIdMs, long baseIdSeq) {
+        if (!isBackward && StreamId.compare(baseIdMs, baseIdSeq, toMs, toSeq) > 0) {
+            chunkAddress = 0;
             return;
         }
-        chunk = entered;
-        chunkBaseIdMs = enteredMs;
-        chunkBaseIdSeq = enteredSeq;
+        chunkAddress = newChunkAddress;
+        chunkBaseIdMs = baseIdMs;
+        chunkBaseIdSeq = baseIdSeq;
         entryAddress = 0;
         // A wide entry has its own chunk. A search for a later id need not walk over its fields.
         if (!isBackward
                 && StreamId.compare(chunkBaseIdMs, chunkBaseIdSeq, fromMs, fromSeq) < 0
-                && StreamChunk.liveCount(chunk) + StreamChunk.deletedCount(chunk) == 1) {
+                && StreamChunk.liveCount(chunkAddress) + StreamChunk.deletedCount(chunkAddress) == 1) {
             nextEntryAddress = 0;
             return;
         }
-        long count = StreamChunk.nameCountAddress(chunk);
-        masterNameCount = (int) Listpack.number(count);
-        masterNamesAddress = Listpack.next(count);
-        long end = masterNamesAddress;
-        for (int i = 0; i < masterNameCount; i++) {
-            end = Listpack.next(end);
+        long nameCountAddress = StreamChunk.nameCountAddress(chunkAddress);
+        sharedNameCount = (int) Listpack.number(nameCountAddress);
+        sharedNamesAddress = Listpack.next(nameCountAddress);
+        long elementAddress = sharedNamesAddress;
+        for (int i = 0; i < sharedNameCount; i++) {
+            elementAddress = Listpack.next(elementAddress);
         }
-        nextEntryAddress = Listpack.next(end);
+        nextEntryAddress = Listpack.next(elementAddress);
     }
 
     /// Continues to the next entry; false at the end.
     public boolean next() {
         while (isBackward ? stepBackward() : stepForward()) {
-            if ((flags & StreamChunk.FLAG_DELETED) != 0) {
+            if ((entryFlags & StreamChunk.FLAG_DELETED) != 0) {
                 continue;
             }
-            int order = isBackward ? -1 : 1;
-            if (order * StreamId.compare(idMs, idSeq, fromMs, fromSeq) < 0) {
+            int directionSign = isBackward ? -1 : 1;
+            if (directionSign * StreamId.compare(idMs, idSeq, fromMs, fromSeq) < 0) {
                 continue;
             }
-            if (order * StreamId.compare(idMs, idSeq, toMs, toSeq) > 0) {
-                chunk = 0;
+            if (directionSign * StreamId.compare(idMs, idSeq, toMs, toSeq) > 0) {
+                chunkAddress = 0;
                 return false;
             }
             return true;
@@ -189,19 +191,19 @@ public final class StreamEntries {
     }
 
     private boolean stepForward() {
-        if (chunk == 0) {
+        if (chunkAddress == 0) {
             return false;
         }
         if (entryAddress != 0) {
-            int left = hasMasterFields() ? fieldsLeft : 2 * fieldsLeft;
-            for (int i = 0; i < left; i++) {
+            int elementsToSkip = usesSharedFieldNames() ? fieldsLeft : 2 * fieldsLeft;
+            for (int i = 0; i < elementsToSkip; i++) {
                 readAddress = Listpack.next(readAddress);
             }
             nextEntryAddress = Listpack.next(readAddress);
         }
         while (nextEntryAddress == 0) {
-            if (chunk == 0 || !hasTree || !cursor.next()) {
-                chunk = 0;
+            if (chunkAddress == 0 || !hasChunkTree || !chunkCursor.next()) {
+                chunkAddress = 0;
                 return false;
             }
             enterChunkAtCursor();
@@ -211,20 +213,21 @@ public final class StreamEntries {
     }
 
     private boolean stepBackward() {
-        while (chunk != 0) {
-            long end = entryAddress == 0 ? Listpack.last(chunk) : Listpack.previous(chunk, entryAddress);
-            long parts = Listpack.number(end);
-            if (parts > 0) {
-                for (long i = 0; i < parts; i++) {
-                    end = Listpack.previous(chunk, end);
+        while (chunkAddress != 0) {
+            long elementAddress =
+                    entryAddress == 0 ? Listpack.last(chunkAddress) : Listpack.previous(chunkAddress, entryAddress);
+            long entryElementCount = Listpack.number(elementAddress);
+            if (entryElementCount > 0) {
+                for (long i = 0; i < entryElementCount; i++) {
+                    elementAddress = Listpack.previous(chunkAddress, elementAddress);
                 }
-                readEntryHeader(end);
+                readEntryHeader(elementAddress);
                 return true;
             }
-            if (hasTree && cursor.previous()) {
+            if (hasChunkTree && chunkCursor.previous()) {
                 enterChunkAtCursor();
             } else {
-                chunk = 0;
+                chunkAddress = 0;
             }
         }
         return false;
@@ -232,24 +235,24 @@ public final class StreamEntries {
 
     private void readEntryHeader(long address) {
         entryAddress = address;
-        flags = (int) Listpack.number(address);
+        entryFlags = (int) Listpack.number(address);
         readAddress = Listpack.next(address);
         idMs = chunkBaseIdMs + Listpack.number(readAddress);
         readAddress = Listpack.next(readAddress);
         idSeq = chunkBaseIdSeq + Listpack.number(readAddress);
         readAddress = Listpack.next(readAddress);
-        if (hasMasterFields()) {
-            fieldCount = masterNameCount;
+        if (usesSharedFieldNames()) {
+            fieldCount = sharedNameCount;
         } else {
             fieldCount = (int) Listpack.number(readAddress);
             readAddress = Listpack.next(readAddress);
         }
         fieldsLeft = fieldCount;
-        nextMasterNameAddress = masterNamesAddress;
+        nextSharedNameAddress = sharedNamesAddress;
     }
 
-    private boolean hasMasterFields() {
-        return (flags & StreamChunk.FLAG_SAME_FIELDS) != 0;
+    private boolean usesSharedFieldNames() {
+        return (entryFlags & StreamChunk.FLAG_SAME_FIELDS) != 0;
     }
 
     public long idMs() {
@@ -280,9 +283,9 @@ public final class StreamEntries {
             return false;
         }
         fieldsLeft--;
-        if (hasMasterFields()) {
-            nameAddress = nextMasterNameAddress;
-            nextMasterNameAddress = Listpack.next(nextMasterNameAddress);
+        if (usesSharedFieldNames()) {
+            nameAddress = nextSharedNameAddress;
+            nextSharedNameAddress = Listpack.next(nextSharedNameAddress);
         } else {
             nameAddress = readAddress;
             readAddress = Listpack.next(readAddress);
@@ -293,11 +296,11 @@ public final class StreamEntries {
     }
 
     public Slice fieldName() {
-        return nameText.ofEntry(nameAddress);
+        return nameDecoder.ofEntry(nameAddress);
     }
 
     public Slice fieldValue() {
-        return valueText.ofEntry(valueAddress);
+        return valueDecoder.ofEntry(valueAddress);
     }
 
     /// The entry's names and values in alternation, by index. Fast only for ascending indexes.
@@ -312,8 +315,8 @@ public final class StreamEntries {
     }
 
     /// The chunk that contains the entry.
-    long chunk() {
-        return chunk;
+    long chunkAddress() {
+        return chunkAddress;
     }
 
     long chunkBaseIdMs() {

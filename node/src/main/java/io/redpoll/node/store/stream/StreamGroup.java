@@ -27,37 +27,37 @@ public final class StreamGroup {
     private static final int LAST_ID_OFFSET = 8;
     private static final int ENTRIES_READ_OFFSET = 24;
 
-    private final Slice name = new Slice();
+    private final Slice nameView = new Slice();
     private final PendingEntries pendingEntries = new PendingEntries();
-    private final StreamConsumer consumer = new StreamConsumer();
-    private long block;
+    private final StreamConsumer consumerView = new StreamConsumer();
+    private long blockAddress;
 
-    static long create(SlabCache cache, Slice name, StreamId last, long entriesRead) {
-        long block = NamedBlocks.create(cache, FIXED_FIELDS_BYTES, name);
-        setReadPosition(block, last.ms(), last.seq(), entriesRead);
-        Memory.putLong(block + PENDING_ROOT_OFFSET, 0);
-        Memory.putLong(block + CONSUMERS_OFFSET, 0);
-        Memory.putLong(block + EARLIEST_DELIVERY_OFFSET, Long.MAX_VALUE);
-        return block;
+    static long create(SlabCache cache, Slice name, StreamId lastDeliveredId, long entriesRead) {
+        long blockAddress = NamedBlocks.create(cache, FIXED_FIELDS_BYTES, name);
+        setReadPosition(blockAddress, lastDeliveredId.ms(), lastDeliveredId.seq(), entriesRead);
+        Memory.putLong(blockAddress + PENDING_ROOT_OFFSET, 0);
+        Memory.putLong(blockAddress + CONSUMERS_OFFSET, 0);
+        Memory.putLong(blockAddress + EARLIEST_DELIVERY_OFFSET, Long.MAX_VALUE);
+        return blockAddress;
     }
 
-    static void setReadPosition(long block, long ms, long seq, long entriesRead) {
-        Memory.putLong(block + LAST_ID_OFFSET, ms);
-        Memory.putLong(block + LAST_ID_OFFSET + 8, seq);
-        Memory.putLong(block + ENTRIES_READ_OFFSET, entriesRead);
+    static void setReadPosition(long blockAddress, long ms, long seq, long entriesRead) {
+        Memory.putLong(blockAddress + LAST_ID_OFFSET, ms);
+        Memory.putLong(blockAddress + LAST_ID_OFFSET + 8, seq);
+        Memory.putLong(blockAddress + ENTRIES_READ_OFFSET, entriesRead);
     }
 
-    StreamGroup pointAt(long newBlock) {
-        block = newBlock;
+    StreamGroup pointAt(long newBlockAddress) {
+        blockAddress = newBlockAddress;
         return this;
     }
 
-    long block() {
-        return block;
+    long blockAddress() {
+        return blockAddress;
     }
 
     public Slice name() {
-        return NamedBlocks.name(block, name);
+        return NamedBlocks.name(blockAddress, nameView);
     }
 
     /// The last id that was delivered.
@@ -66,23 +66,23 @@ public final class StreamGroup {
     }
 
     long lastDeliveredIdMs() {
-        return Memory.getLong(block + LAST_ID_OFFSET);
+        return Memory.getLong(blockAddress + LAST_ID_OFFSET);
     }
 
     long lastDeliveredIdSeq() {
-        return Memory.getLong(block + LAST_ID_OFFSET + 8);
+        return Memory.getLong(blockAddress + LAST_ID_OFFSET + 8);
     }
 
     /// How many entries were read, or [#ENTRIES_READ_UNKNOWN].
     public long entriesRead() {
-        return Memory.getLong(block + ENTRIES_READ_OFFSET);
+        return Memory.getLong(blockAddress + ENTRIES_READ_OFFSET);
     }
 
     /// A lower bound for the delivery times of the pending entries, in milliseconds since 1970. It ignores entries
     /// that were deleted from the stream, and is [Long#MAX_VALUE] if no other entry is pending. The bound may be
     /// too early, because acknowledging an entry does not change it.
     public long earliestDeliveryMs() {
-        return Memory.getLong(block + EARLIEST_DELIVERY_OFFSET);
+        return Memory.getLong(blockAddress + EARLIEST_DELIVERY_OFFSET);
     }
 
     public long pendingCount() {
@@ -95,25 +95,25 @@ public final class StreamGroup {
     }
 
     public int consumerCount() {
-        return AddressList.count(consumerList());
+        return AddressList.count(consumerListAddress());
     }
 
     /// The consumer at an index, in the order of the names. All calls return the same object.
     public StreamConsumer consumer(int index) {
-        return consumer.pointAt(AddressList.at(consumerList(), index));
+        return consumerView.pointAt(AddressList.at(consumerListAddress(), index));
     }
 
     /// Like [#consumer(int)]; null if there is none of that name.
     public @Nullable StreamConsumer findConsumer(Slice consumerName) {
-        long found = NamedBlocks.find(consumerList(), consumerName);
-        return found == 0 ? null : consumer.pointAt(found);
+        long consumerAddress = NamedBlocks.find(consumerListAddress(), consumerName);
+        return consumerAddress == 0 ? null : consumerView.pointAt(consumerAddress);
     }
 
     long pendingTreeRoot() {
-        return Memory.getLong(block + PENDING_ROOT_OFFSET);
+        return Memory.getLong(blockAddress + PENDING_ROOT_OFFSET);
     }
 
-    long consumerList() {
-        return Memory.getLong(block + CONSUMERS_OFFSET);
+    long consumerListAddress() {
+        return Memory.getLong(blockAddress + CONSUMERS_OFFSET);
     }
 }

@@ -17,7 +17,7 @@ public final class StreamGroups {
     private final TreeCursor cursor = new TreeCursor();
     private final PendingEntries pendingEntries = new PendingEntries();
     private final StreamGroup groupView = new StreamGroup();
-    private final StreamConsumer createdConsumer = new StreamConsumer();
+    private final StreamConsumer createdConsumerView = new StreamConsumer();
 
     StreamGroups(StreamEditor stream, SlabCache cache, CountedTree tree) {
         this.stream = stream;
@@ -27,31 +27,31 @@ public final class StreamGroups {
 
     /// Adds a new group.
     public void create(Slice name, StreamId lastDeliveredId, long entriesRead) {
-        long group = StreamGroup.create(cache, name, lastDeliveredId, clampEntriesRead(entriesRead));
-        long root = stream.root();
-        StreamRoot.setGroupList(root, NamedBlocks.add(cache, StreamRoot.groupList(root), group, name));
+        long groupAddress = StreamGroup.create(cache, name, lastDeliveredId, clampEntriesRead(entriesRead));
+        long root = stream.rootAddress();
+        StreamRoot.setGroupList(root, NamedBlocks.add(cache, StreamRoot.groupList(root), groupAddress, name));
         stream.countChange();
     }
 
     public void destroy(StreamGroup group) {
-        long root = stream.root();
-        StreamRoot.setGroupList(root, NamedBlocks.remove(cache, StreamRoot.groupList(root), group.block()));
-        StreamMemory.freeGroup(cache, group.block());
+        long root = stream.rootAddress();
+        StreamRoot.setGroupList(root, NamedBlocks.remove(cache, StreamRoot.groupList(root), group.blockAddress()));
+        StreamMemory.freeGroup(cache, group.blockAddress());
         stream.countChange();
     }
 
     /// Sets the id of the last entry that a group has read, and how many entries it has read so far.
     public void setReadPosition(StreamGroup group, StreamId lastDeliveredId, long entriesRead) {
         StreamGroup.setReadPosition(
-                group.block(), lastDeliveredId.ms(), lastDeliveredId.seq(), clampEntriesRead(entriesRead));
+                group.blockAddress(), lastDeliveredId.ms(), lastDeliveredId.seq(), clampEntriesRead(entriesRead));
         stream.countChange();
     }
 
     /// Lowers each group's count of entries read to the stream's count of entries added.
     void clampAllEntriesRead() {
-        long list = StreamRoot.groupList(stream.root());
-        for (int i = 0; i < AddressList.count(list); i++) {
-            groupView.pointAt(AddressList.at(list, i));
+        long groupListAddress = StreamRoot.groupList(stream.rootAddress());
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            groupView.pointAt(AddressList.at(groupListAddress, i));
             setReadPosition(groupView, groupView.lastDeliveredId(), groupView.entriesRead());
         }
     }
@@ -59,7 +59,7 @@ public final class StreamGroups {
     /// A group cannot have read more entries than were added: its lag would be negative.
     private long clampEntriesRead(long entriesRead) {
         return Math.max(
-                StreamGroup.ENTRIES_READ_UNKNOWN, Math.min(entriesRead, StreamRoot.entriesAdded(stream.root())));
+                StreamGroup.ENTRIES_READ_UNKNOWN, Math.min(entriesRead, StreamRoot.entriesAdded(stream.rootAddress())));
     }
 
     /// Advances a group to an entry that it has just read, and updates its count of entries read. The id must be
@@ -67,23 +67,26 @@ public final class StreamGroups {
     public void advanceReadPosition(StreamGroup group, long ms, long seq) {
         var content = stream.content();
         var id = new StreamId(ms, seq);
-        var last = group.lastDeliveredId();
-        boolean skipsNothing = !last.isBefore(content.firstId()) && !content.mayHaveDeletedFrom(last);
-        boolean isCounted = group.entriesRead() != StreamGroup.ENTRIES_READ_UNKNOWN && skipsNothing;
+        var lastDeliveredId = group.lastDeliveredId();
+        boolean skipsNothing =
+                !lastDeliveredId.isBefore(content.firstId()) && !content.mayHaveDeletionsAtOrAfter(lastDeliveredId);
+        boolean canIncrementEntriesRead = group.entriesRead() != StreamGroup.ENTRIES_READ_UNKNOWN && skipsNothing;
         setReadPosition(
                 group,
                 id,
-                isCounted ? StreamEditor.incrementSaturating(group.entriesRead()) : content.entriesAddedUpTo(id));
+                canIncrementEntriesRead
+                        ? StreamEditor.incrementSaturating(group.entriesRead())
+                        : content.entriesAddedUpTo(id));
     }
 
     /// Adds a new consumer.
     public StreamConsumer createConsumer(StreamGroup group, Slice name, long nowMs) {
-        long consumer = StreamConsumer.create(cache, name, nowMs);
+        long consumerAddress = StreamConsumer.create(cache, name, nowMs);
         Memory.putLong(
-                group.block() + StreamGroup.CONSUMERS_OFFSET,
-                NamedBlocks.add(cache, group.consumerList(), consumer, name));
+                group.blockAddress() + StreamGroup.CONSUMERS_OFFSET,
+                NamedBlocks.add(cache, group.consumerListAddress(), consumerAddress, name));
         stream.countChange();
-        return createdConsumer.pointAt(consumer);
+        return createdConsumerView.pointAt(consumerAddress);
     }
 
     /// Removes a consumer with its pending entries.
@@ -94,12 +97,12 @@ public final class StreamGroups {
             groupPendingRoot = tree.remove(groupPendingRoot, cursor.keyHigh(), cursor.keyLow(), CountedTree.NO_ITEM);
             cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
         }
-        Memory.putLong(group.block() + StreamGroup.PENDING_ROOT_OFFSET, groupPendingRoot);
+        Memory.putLong(group.blockAddress() + StreamGroup.PENDING_ROOT_OFFSET, groupPendingRoot);
         CountedTree.free(cache, consumerPendingRoot);
         Memory.putLong(
-                group.block() + StreamGroup.CONSUMERS_OFFSET,
-                NamedBlocks.remove(cache, group.consumerList(), consumer.block()));
-        NamedBlocks.free(cache, consumer.block());
+                group.blockAddress() + StreamGroup.CONSUMERS_OFFSET,
+                NamedBlocks.remove(cache, group.consumerListAddress(), consumer.blockAddress()));
+        NamedBlocks.free(cache, consumer.blockAddress());
         stream.countChange();
     }
 
@@ -115,8 +118,10 @@ public final class StreamGroups {
 
     /// The pending entry with that id; null if there is none.
     public @Nullable PendingEntries findPending(StreamGroup group, StreamId id) {
-        var found = pendingFrom(group, id);
-        return found.next() && found.idMs() == id.ms() && found.idSeq() == id.seq() ? found : null;
+        var pendingCursor = pendingFrom(group, id);
+        return pendingCursor.next() && pendingCursor.idMs() == id.ms() && pendingCursor.idSeq() == id.seq()
+                ? pendingCursor
+                : null;
     }
 
     /// The greatest id of a pending entry; there must be one.
@@ -132,23 +137,25 @@ public final class StreamGroups {
         lowerEarliestDelivery(group, deliveredMs);
         long groupPendingRoot = group.pendingTreeRoot();
         if (tree.find(groupPendingRoot, ms, seq, CountedTree.NO_ITEM, cursor)) {
-            long record = cursor.item();
-            long previousConsumer = PendingEntries.consumerBlock(record);
-            PendingEntries.writeRecord(record, consumer.block(), deliveredMs, deliveryCount);
-            if (previousConsumer != consumer.block()) {
-                removePendingFromConsumer(previousConsumer, ms, seq);
-                addPendingToConsumer(consumer.block(), ms, seq, record);
+            long recordAddress = cursor.item();
+            long previousConsumerAddress = PendingEntries.consumerBlock(recordAddress);
+            PendingEntries.writeRecord(recordAddress, consumer.blockAddress(), deliveredMs, deliveryCount);
+            if (previousConsumerAddress != consumer.blockAddress()) {
+                removePendingFromConsumer(previousConsumerAddress, ms, seq);
+                addPendingToConsumer(consumer.blockAddress(), ms, seq, recordAddress);
             }
             return;
         }
-        long record = PendingEntries.createRecord(cache, consumer.block(), deliveredMs, deliveryCount);
-        Memory.putLong(group.block() + StreamGroup.PENDING_ROOT_OFFSET, tree.insert(groupPendingRoot, ms, seq, record));
-        addPendingToConsumer(consumer.block(), ms, seq, record);
+        long recordAddress = PendingEntries.createRecord(cache, consumer.blockAddress(), deliveredMs, deliveryCount);
+        Memory.putLong(
+                group.blockAddress() + StreamGroup.PENDING_ROOT_OFFSET,
+                tree.insert(groupPendingRoot, ms, seq, recordAddress));
+        addPendingToConsumer(consumer.blockAddress(), ms, seq, recordAddress);
     }
 
     /// Records another delivery to the same consumer.
-    public void deliverAgain(StreamGroup group, PendingEntries entry, long nowMs) {
-        entry.deliverAgain(nowMs);
+    public void recordRedelivery(StreamGroup group, PendingEntries entry, long nowMs) {
+        entry.recordRedelivery(nowMs);
         lowerEarliestDelivery(group, nowMs);
         stream.countChange();
     }
@@ -160,52 +167,55 @@ public final class StreamGroups {
     }
 
     /// Sets [StreamGroup#earliestDeliveryMs()], after the caller has looked at all pending entries.
-    public static void setEarliestDeliveryMs(StreamGroup group, long ms) {
-        Memory.putLong(group.block() + StreamGroup.EARLIEST_DELIVERY_OFFSET, ms);
+    public static void setEarliestDeliveryMs(StreamGroup group, long earliestDeliveryMs) {
+        Memory.putLong(group.blockAddress() + StreamGroup.EARLIEST_DELIVERY_OFFSET, earliestDeliveryMs);
     }
 
-    private void addPendingToConsumer(long consumer, long ms, long seq, long record) {
-        long at = consumer + StreamConsumer.PENDING_ROOT_OFFSET;
-        Memory.putLong(at, tree.insert(Memory.getLong(at), ms, seq, record));
+    private void addPendingToConsumer(long consumerAddress, long ms, long seq, long recordAddress) {
+        long pendingRootFieldAddress = consumerAddress + StreamConsumer.PENDING_ROOT_OFFSET;
+        Memory.putLong(
+                pendingRootFieldAddress, tree.insert(Memory.getLong(pendingRootFieldAddress), ms, seq, recordAddress));
     }
 
-    private void removePendingFromConsumer(long consumer, long ms, long seq) {
-        long at = consumer + StreamConsumer.PENDING_ROOT_OFFSET;
-        Memory.putLong(at, tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM));
+    private void removePendingFromConsumer(long consumerAddress, long ms, long seq) {
+        long pendingRootFieldAddress = consumerAddress + StreamConsumer.PENDING_ROOT_OFFSET;
+        Memory.putLong(
+                pendingRootFieldAddress,
+                tree.remove(Memory.getLong(pendingRootFieldAddress), ms, seq, CountedTree.NO_ITEM));
     }
 
     /// Removes an entry from a group's pending entries; returns whether it was pending.
     public boolean acknowledge(StreamGroup group, long ms, long seq) {
-        return acknowledge(group.block(), ms, seq);
+        return acknowledge(group.blockAddress(), ms, seq);
     }
 
-    private boolean acknowledge(long group, long ms, long seq) {
-        long at = group + StreamGroup.PENDING_ROOT_OFFSET;
-        long groupPendingRoot = tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM);
-        long record = tree.removedItem();
-        if (record == CountedTree.NO_ITEM) {
+    private boolean acknowledge(long groupAddress, long ms, long seq) {
+        long pendingRootFieldAddress = groupAddress + StreamGroup.PENDING_ROOT_OFFSET;
+        long groupPendingRoot = tree.remove(Memory.getLong(pendingRootFieldAddress), ms, seq, CountedTree.NO_ITEM);
+        long recordAddress = tree.removedItem();
+        if (recordAddress == CountedTree.NO_ITEM) {
             return false;
         }
-        Memory.putLong(at, groupPendingRoot);
-        removePendingFromConsumer(PendingEntries.consumerBlock(record), ms, seq);
-        cache.free(record, PendingEntries.RECORD_BYTES);
+        Memory.putLong(pendingRootFieldAddress, groupPendingRoot);
+        removePendingFromConsumer(PendingEntries.consumerBlock(recordAddress), ms, seq);
+        cache.free(recordAddress, PendingEntries.RECORD_BYTES);
         stream.countChange();
         return true;
     }
 
     /// Removes an entry from the pending entries of all groups.
     public void acknowledgeInAllGroups(long ms, long seq) {
-        long list = StreamRoot.groupList(stream.root());
-        for (int i = 0; i < AddressList.count(list); i++) {
-            acknowledge(AddressList.at(list, i), ms, seq);
+        long groupListAddress = StreamRoot.groupList(stream.rootAddress());
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            acknowledge(AddressList.at(groupListAddress, i), ms, seq);
         }
     }
 
     /// Whether any group still needs the entry, because it has not received it yet or has not acknowledged it.
     public boolean isNeededByAnyGroup(StreamId id) {
-        long list = StreamRoot.groupList(stream.root());
-        for (int i = 0; i < AddressList.count(list); i++) {
-            groupView.pointAt(AddressList.at(list, i));
+        long groupListAddress = StreamRoot.groupList(stream.rootAddress());
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            groupView.pointAt(AddressList.at(groupListAddress, i));
             if (id.isAfter(groupView.lastDeliveredId())
                     || tree.find(groupView.pendingTreeRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
                 return true;

@@ -14,18 +14,18 @@ final class StreamIdText {
 
     /// The id's text, valid until the next call.
     Slice of(long ms, long seq) {
-        long begin = textBuffer.address();
-        long at = writeNumber(begin, ms);
-        Memory.putByte(at++, (byte) '-');
-        return view.point(begin, (int) (writeNumber(at, seq) - begin));
+        long startAddress = textBuffer.address();
+        long writeAddress = writeNumber(startAddress, ms);
+        Memory.putByte(writeAddress++, (byte) '-');
+        return view.point(startAddress, (int) (writeNumber(writeAddress, seq) - startAddress));
     }
 
-    private static long writeNumber(long at, long number) {
+    private static long writeNumber(long writeAddress, long number) {
         if (number >= 0) {
-            return at + Numbers.write(at, number);
+            return writeAddress + Numbers.write(writeAddress, number);
         }
         var digits = Long.toUnsignedString(number).getBytes(StandardCharsets.US_ASCII);
-        Memory.copy(digits, 0, at, digits.length);
-        return at + digits.length;
+        Memory.copy(digits, 0, writeAddress, digits.length);
+        return writeAddress + digits.length;
     }
 }

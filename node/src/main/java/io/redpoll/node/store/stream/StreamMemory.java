@@ -15,163 +15,178 @@ public final class StreamMemory {
     private StreamMemory() {}
 
     /// About how many blocks there are to free. With too many groups or producers to visit, it is a high guess.
-    public static long estimateBlocks(long root) {
-        long blocks = StreamRoot.hasChunkTree(root) ? CountedTree.count(StreamRoot.chunkTreeOrMarker(root)) : 0;
-        long groups = StreamRoot.groupList(root);
-        long producers = StreamRoot.producersBlock(root);
-        long owners = (long) AddressList.count(groups) + StreamProducers.producerCount(producers);
-        if (owners > SAMPLED_GROUPS_AND_PRODUCERS_MAX) {
-            return blocks + owners * SAMPLED_GROUPS_AND_PRODUCERS_MAX;
+    public static long estimateBlocks(long rootAddress) {
+        long blockCount =
+                StreamRoot.hasChunkTree(rootAddress) ? CountedTree.count(StreamRoot.chunkTreeOrMarker(rootAddress)) : 0;
+        long groupListAddress = StreamRoot.groupList(rootAddress);
+        long producersBlockAddress = StreamRoot.producersBlock(rootAddress);
+        long groupAndProducerCount =
+                (long) AddressList.count(groupListAddress) + StreamProducers.producerCount(producersBlockAddress);
+        if (groupAndProducerCount > SAMPLED_GROUPS_AND_PRODUCERS_MAX) {
+            return blockCount + groupAndProducerCount * SAMPLED_GROUPS_AND_PRODUCERS_MAX;
         }
-        for (int i = 0; i < AddressList.count(groups); i++) {
-            long group = AddressList.at(groups, i);
-            blocks += 1
-                    + CountedTree.count(pendingTreeRoot(group))
-                    + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET));
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            long groupAddress = AddressList.at(groupListAddress, i);
+            blockCount += 1
+                    + CountedTree.count(pendingTreeRoot(groupAddress))
+                    + AddressList.count(Memory.getLong(groupAddress + StreamGroup.CONSUMERS_OFFSET));
         }
-        return blocks + StreamProducers.estimateBlocksToFree(producers);
+        return blockCount + StreamProducers.estimateBlocksToFree(producersBlockAddress);
     }
 
     /// The total size of a stream in bytes.
-    public static long bytes(long root) {
+    public static long bytes(long rootAddress) {
         long bytes = 0;
-        if (StreamRoot.hasChunkTree(root)) {
-            long chunks = StreamRoot.chunkTreeOrMarker(root);
-            bytes += CountedTree.allocatedBytes(chunks);
+        if (StreamRoot.hasChunkTree(rootAddress)) {
+            long chunkTreeRoot = StreamRoot.chunkTreeOrMarker(rootAddress);
+            bytes += CountedTree.allocatedBytes(chunkTreeRoot);
             var cursor = new TreeCursor();
-            for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
+            for (boolean hasEntry = cursor.seekFirst(chunkTreeRoot); hasEntry; hasEntry = cursor.next()) {
                 bytes += SizeClass.roundUpToBlockBytes(StreamChunk.blockBytes(cursor.item()));
             }
         }
-        long groups = StreamRoot.groupList(root);
-        for (int i = 0; i < AddressList.count(groups); i++) {
-            bytes += bytesOfGroup(AddressList.at(groups, i));
+        long groupListAddress = StreamRoot.groupList(rootAddress);
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            bytes += bytesOfGroup(AddressList.at(groupListAddress, i));
         }
-        return bytes + AddressList.bytes(groups) + StreamProducers.allocatedBytes(StreamRoot.producersBlock(root));
+        return bytes
+                + AddressList.bytes(groupListAddress)
+                + StreamProducers.allocatedBytes(StreamRoot.producersBlock(rootAddress));
     }
 
-    private static long bytesOfGroup(long group) {
-        long pending = pendingTreeRoot(group);
-        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
-        long bytes = SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
-        bytes += CountedTree.allocatedBytes(pending)
-                + CountedTree.count(pending) * SizeClass.roundUpToBlockBytes(PendingEntries.RECORD_BYTES);
-        for (int i = 0; i < AddressList.count(consumers); i++) {
-            long consumer = AddressList.at(consumers, i);
-            bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(consumer))
-                    + CountedTree.allocatedBytes(Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
+    private static long bytesOfGroup(long groupAddress) {
+        long groupPendingRoot = pendingTreeRoot(groupAddress);
+        long consumerListAddress = Memory.getLong(groupAddress + StreamGroup.CONSUMERS_OFFSET);
+        long bytes =
+                SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(groupAddress)) + AddressList.bytes(consumerListAddress);
+        bytes += CountedTree.allocatedBytes(groupPendingRoot)
+                + CountedTree.count(groupPendingRoot) * SizeClass.roundUpToBlockBytes(PendingEntries.RECORD_BYTES);
+        for (int i = 0; i < AddressList.count(consumerListAddress); i++) {
+            long consumerAddress = AddressList.at(consumerListAddress, i);
+            bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(consumerAddress))
+                    + CountedTree.allocatedBytes(Memory.getLong(consumerAddress + StreamConsumer.PENDING_ROOT_OFFSET));
         }
         return bytes;
     }
 
-    public static void free(SlabCache cache, long root) {
-        if (StreamRoot.hasChunkTree(root)) {
-            long chunks = StreamRoot.chunkTreeOrMarker(root);
+    public static void free(SlabCache cache, long rootAddress) {
+        if (StreamRoot.hasChunkTree(rootAddress)) {
+            long chunkTreeRoot = StreamRoot.chunkTreeOrMarker(rootAddress);
             var cursor = new TreeCursor();
-            for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
+            for (boolean hasEntry = cursor.seekFirst(chunkTreeRoot); hasEntry; hasEntry = cursor.next()) {
                 cache.free(cursor.item(), StreamChunk.blockBytes(cursor.item()));
             }
-            CountedTree.free(cache, chunks);
+            CountedTree.free(cache, chunkTreeRoot);
         }
-        long groups = StreamRoot.groupList(root);
-        for (int i = 0; i < AddressList.count(groups); i++) {
-            freeGroup(cache, AddressList.at(groups, i));
+        long groupListAddress = StreamRoot.groupList(rootAddress);
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            freeGroup(cache, AddressList.at(groupListAddress, i));
         }
-        AddressList.free(cache, groups);
-        StreamProducers.free(cache, StreamRoot.producersBlock(root));
+        AddressList.free(cache, groupListAddress);
+        StreamProducers.free(cache, StreamRoot.producersBlock(rootAddress));
     }
 
     /// Frees a group with its consumers and their pending entries.
-    static void freeGroup(SlabCache cache, long group) {
+    static void freeGroup(SlabCache cache, long groupAddress) {
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.seekFirst(pendingTreeRoot(group)); hasEntry; hasEntry = cursor.next()) {
+        for (boolean hasEntry = cursor.seekFirst(pendingTreeRoot(groupAddress)); hasEntry; hasEntry = cursor.next()) {
             cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
         }
-        CountedTree.free(cache, pendingTreeRoot(group));
-        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
-        for (int i = 0; i < AddressList.count(consumers); i++) {
-            long consumer = AddressList.at(consumers, i);
-            CountedTree.free(cache, Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
-            NamedBlocks.free(cache, consumer);
+        CountedTree.free(cache, pendingTreeRoot(groupAddress));
+        long consumerListAddress = Memory.getLong(groupAddress + StreamGroup.CONSUMERS_OFFSET);
+        for (int i = 0; i < AddressList.count(consumerListAddress); i++) {
+            long consumerAddress = AddressList.at(consumerListAddress, i);
+            CountedTree.free(cache, Memory.getLong(consumerAddress + StreamConsumer.PENDING_ROOT_OFFSET));
+            NamedBlocks.free(cache, consumerAddress);
         }
-        AddressList.free(cache, consumers);
-        NamedBlocks.free(cache, group);
+        AddressList.free(cache, consumerListAddress);
+        NamedBlocks.free(cache, groupAddress);
     }
 
-    private static long pendingTreeRoot(long group) {
-        return Memory.getLong(group + StreamGroup.PENDING_ROOT_OFFSET);
+    private static long pendingTreeRoot(long groupAddress) {
+        return Memory.getLong(groupAddress + StreamGroup.PENDING_ROOT_OFFSET);
     }
 
     /// Completes a deep copy: after the bytes of a root were copied, duplicates everything that it points to.
-    public static void copy(SlabCache cache, long root) {
+    public static void copy(SlabCache cache, long rootAddress) {
         var tree = new CountedTree(cache, 16);
-        if (StreamRoot.hasChunkTree(root)) {
-            StreamRoot.setChunkTreeOrMarker(root, copyChunks(cache, tree, StreamRoot.chunkTreeOrMarker(root)));
+        if (StreamRoot.hasChunkTree(rootAddress)) {
+            StreamRoot.setChunkTreeOrMarker(
+                    rootAddress, copyChunks(cache, tree, StreamRoot.chunkTreeOrMarker(rootAddress)));
         }
-        long groups = StreamRoot.groupList(root);
-        long copied = 0;
-        var name = new Slice();
-        for (int i = 0; i < AddressList.count(groups); i++) {
-            long group = copyGroup(cache, tree, AddressList.at(groups, i));
-            copied = NamedBlocks.add(cache, copied, group, NamedBlocks.name(group, name));
+        long groupListAddress = StreamRoot.groupList(rootAddress);
+        long copiedGroupListAddress = 0;
+        var nameView = new Slice();
+        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
+            long groupAddress = copyGroup(cache, tree, AddressList.at(groupListAddress, i));
+            copiedGroupListAddress = NamedBlocks.add(
+                    cache, copiedGroupListAddress, groupAddress, NamedBlocks.name(groupAddress, nameView));
         }
-        StreamRoot.setGroupList(root, copied);
-        StreamRoot.setProducersBlock(root, StreamProducers.copy(cache, tree, StreamRoot.producersBlock(root)));
+        StreamRoot.setGroupList(rootAddress, copiedGroupListAddress);
+        StreamRoot.setProducersBlock(
+                rootAddress, StreamProducers.copy(cache, tree, StreamRoot.producersBlock(rootAddress)));
     }
 
-    private static long copyChunks(SlabCache cache, CountedTree tree, long chunks) {
-        long copied = 0;
+    private static long copyChunks(SlabCache cache, CountedTree tree, long chunkTreeRoot) {
+        long copiedTreeRoot = 0;
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
+        for (boolean hasEntry = cursor.seekFirst(chunkTreeRoot); hasEntry; hasEntry = cursor.next()) {
             long chunk = copyBlock(cache, cursor.item(), StreamChunk.blockBytes(cursor.item()));
-            copied = tree.insert(copied, cursor.keyHigh(), cursor.keyLow(), chunk);
+            copiedTreeRoot = tree.insert(copiedTreeRoot, cursor.keyHigh(), cursor.keyLow(), chunk);
         }
-        return copied;
+        return copiedTreeRoot;
     }
 
-    private static long copyGroup(SlabCache cache, CountedTree tree, long group) {
-        long copy = copyBlock(cache, group, NamedBlocks.bytes(group));
-        long pending = 0;
-        long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
+    private static long copyGroup(SlabCache cache, CountedTree tree, long groupAddress) {
+        long copyAddress = copyBlock(cache, groupAddress, NamedBlocks.bytes(groupAddress));
+        long groupPendingRoot = 0;
+        long consumerListAddress = Memory.getLong(groupAddress + StreamGroup.CONSUMERS_OFFSET);
         long copiedConsumers = 0;
-        var name = new Slice();
+        var nameView = new Slice();
         var cursor = new TreeCursor();
-        for (int i = 0; i < AddressList.count(consumers); i++) {
-            long before = AddressList.at(consumers, i);
-            long consumer = copyBlock(cache, before, NamedBlocks.bytes(before));
-            copiedConsumers = NamedBlocks.add(cache, copiedConsumers, consumer, NamedBlocks.name(consumer, name));
-            long own = 0;
-            for (boolean hasEntry = cursor.seekFirst(Memory.getLong(before + StreamConsumer.PENDING_ROOT_OFFSET));
+        for (int i = 0; i < AddressList.count(consumerListAddress); i++) {
+            long sourceConsumerAddress = AddressList.at(consumerListAddress, i);
+            long consumerCopyAddress =
+                    copyBlock(cache, sourceConsumerAddress, NamedBlocks.bytes(sourceConsumerAddress));
+            copiedConsumers = NamedBlocks.add(
+                    cache, copiedConsumers, consumerCopyAddress, NamedBlocks.name(consumerCopyAddress, nameView));
+            long consumerPendingRoot = 0;
+            for (boolean hasEntry = cursor.seekFirst(
+                            Memory.getLong(sourceConsumerAddress + StreamConsumer.PENDING_ROOT_OFFSET));
                     hasEntry;
                     hasEntry = cursor.next()) {
-                long record = cursor.item();
-                long copied = PendingEntries.createRecord(
-                        cache, consumer, PendingEntries.deliveredAtMs(record), PendingEntries.deliveryCount(record));
-                own = tree.insert(own, cursor.keyHigh(), cursor.keyLow(), copied);
-                pending = tree.insert(pending, cursor.keyHigh(), cursor.keyLow(), copied);
+                long recordAddress = cursor.item();
+                long recordCopyAddress = PendingEntries.createRecord(
+                        cache,
+                        consumerCopyAddress,
+                        PendingEntries.deliveredAtMs(recordAddress),
+                        PendingEntries.deliveryCount(recordAddress));
+                consumerPendingRoot =
+                        tree.insert(consumerPendingRoot, cursor.keyHigh(), cursor.keyLow(), recordCopyAddress);
+                groupPendingRoot = tree.insert(groupPendingRoot, cursor.keyHigh(), cursor.keyLow(), recordCopyAddress);
             }
-            Memory.putLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET, own);
+            Memory.putLong(consumerCopyAddress + StreamConsumer.PENDING_ROOT_OFFSET, consumerPendingRoot);
         }
-        Memory.putLong(copy + StreamGroup.PENDING_ROOT_OFFSET, pending);
-        Memory.putLong(copy + StreamGroup.CONSUMERS_OFFSET, copiedConsumers);
-        return copy;
+        Memory.putLong(copyAddress + StreamGroup.PENDING_ROOT_OFFSET, groupPendingRoot);
+        Memory.putLong(copyAddress + StreamGroup.CONSUMERS_OFFSET, copiedConsumers);
+        return copyAddress;
     }
 
     static long copyBlock(SlabCache cache, long block, long bytes) {
-        long copy = cache.allocate(bytes);
-        Memory.copy(block, copy, bytes);
-        return copy;
+        long copyAddress = cache.allocate(bytes);
+        Memory.copy(block, copyAddress, bytes);
+        return copyAddress;
     }
 
     /// Changes the size of a block and keeps its content, as far as it fits. Returns the new block, or the same one if
     /// the size does not change.
-    static long resizeBlock(SlabCache cache, long chunk, long oldBytes, long newBytes) {
+    static long resizeBlock(SlabCache cache, long blockAddress, long oldBytes, long newBytes) {
         if (SizeClass.forBytes(oldBytes) == SizeClass.forBytes(newBytes)) {
-            return chunk;
+            return blockAddress;
         }
-        long resized = cache.allocate(newBytes);
-        Memory.copy(chunk, resized, Math.min(oldBytes, newBytes));
-        cache.free(chunk, oldBytes);
-        return resized;
+        long resizedAddress = cache.allocate(newBytes);
+        Memory.copy(blockAddress, resizedAddress, Math.min(oldBytes, newBytes));
+        cache.free(blockAddress, oldBytes);
+        return resizedAddress;
     }
 }

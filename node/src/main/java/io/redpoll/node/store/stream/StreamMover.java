@@ -23,7 +23,7 @@ public final class StreamMover {
     private final BlockMover mover;
     private final CountedTree tree;
     private final TreeCursor cursor = new TreeCursor();
-    private final Slice name = new Slice();
+    private final Slice nameView = new Slice();
 
     // Where the next step begins.
     private int groupIndex;
@@ -46,9 +46,9 @@ public final class StreamMover {
 
     /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, and returns whether there may be more.
     public boolean moveNextBlocks(long root) {
-        long end = mover.checkedBlockCount() + BlockMover.BLOCKS_PER_STEP;
+        long checkedBlocksMax = mover.checkedBlockCount() + BlockMover.BLOCKS_PER_STEP;
         while (groupIndex < AddressList.count(StreamRoot.groupList(root))) {
-            if (mover.checkedBlockCount() >= end) {
+            if (mover.checkedBlockCount() >= checkedBlocksMax) {
                 return true;
             }
             if (groupIndex == BEFORE_FIRST) {
@@ -59,64 +59,67 @@ public final class StreamMover {
                 moveConsumer(AddressList.at(StreamRoot.groupList(root), groupIndex));
             }
         }
-        return StreamRoot.producersBlock(root) != 0 && moveProducers(root, end);
+        return StreamRoot.producersBlock(root) != 0 && moveProducers(root, checkedBlocksMax);
     }
 
     private void moveChunks(long root) {
-        long chunks = StreamRoot.hasChunkTree(root) ? StreamRoot.chunkTreeOrMarker(root) : 0;
-        if (resumeRank >= CountedTree.count(chunks)) {
+        long chunkTreeRoot = StreamRoot.hasChunkTree(root) ? StreamRoot.chunkTreeOrMarker(root) : 0;
+        if (resumeRank >= CountedTree.count(chunkTreeRoot)) {
             StreamRoot.setGroupList(root, AddressList.defrag(mover, StreamRoot.groupList(root)));
             groupIndex++;
             resumeRank = 0;
             return;
         }
-        chunks = tree.defragmentPathToRank(mover, chunks, resumeRank);
-        StreamRoot.setChunkTreeOrMarker(root, chunks);
-        for (tree.seekRank(chunks, resumeRank, cursor);
+        chunkTreeRoot = tree.defragmentPathToRank(mover, chunkTreeRoot, resumeRank);
+        StreamRoot.setChunkTreeOrMarker(root, chunkTreeRoot);
+        for (tree.seekRank(chunkTreeRoot, resumeRank, cursor);
                 resumeRank < tree.rankAfterDefragmentedLeaf();
                 resumeRank++, cursor.next()) {
             replaceItemAtCursor(
-                    chunks,
+                    chunkTreeRoot,
                     cursor.item(),
                     mover.moveIfEvacuating(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
 
     /// Moves one leaf of the group's tree. The records move with their consumers.
-    private void moveGroup(long block) {
-        long pending = Memory.getLong(block + StreamGroup.PENDING_ROOT_OFFSET);
-        if (resumeRank < CountedTree.count(pending)) {
+    private void moveGroup(long groupAddress) {
+        long pendingTreeRoot = Memory.getLong(groupAddress + StreamGroup.PENDING_ROOT_OFFSET);
+        if (resumeRank < CountedTree.count(pendingTreeRoot)) {
             Memory.putLong(
-                    block + StreamGroup.PENDING_ROOT_OFFSET, tree.defragmentPathToRank(mover, pending, resumeRank));
+                    groupAddress + StreamGroup.PENDING_ROOT_OFFSET,
+                    tree.defragmentPathToRank(mover, pendingTreeRoot, resumeRank));
             resumeRank = tree.rankAfterDefragmentedLeaf();
             return;
         }
-        long list = block + StreamGroup.CONSUMERS_OFFSET;
-        Memory.putLong(list, AddressList.defrag(mover, Memory.getLong(list)));
+        long consumerListFieldAddress = groupAddress + StreamGroup.CONSUMERS_OFFSET;
+        Memory.putLong(consumerListFieldAddress, AddressList.defrag(mover, Memory.getLong(consumerListFieldAddress)));
         consumerIndex++;
         resumeRank = 0;
     }
 
     private void moveConsumer(long groupBlock) {
-        long consumers = Memory.getLong(groupBlock + StreamGroup.CONSUMERS_OFFSET);
-        if (consumerIndex >= AddressList.count(consumers)) {
+        long consumerListAddress = Memory.getLong(groupBlock + StreamGroup.CONSUMERS_OFFSET);
+        if (consumerIndex >= AddressList.count(consumerListAddress)) {
             groupIndex++;
             consumerIndex = BEFORE_FIRST;
             resumeRank = 0;
             return;
         }
-        long block = AddressList.at(consumers, consumerIndex);
-        long pending = Memory.getLong(block + StreamConsumer.PENDING_ROOT_OFFSET);
-        if (resumeRank < CountedTree.count(pending)) {
-            pending = tree.defragmentPathToRank(mover, pending, resumeRank);
-            Memory.putLong(block + StreamConsumer.PENDING_ROOT_OFFSET, pending);
-            movePendingRecords(pending, Memory.getLong(groupBlock + StreamGroup.PENDING_ROOT_OFFSET));
+        long consumerAddress = AddressList.at(consumerListAddress, consumerIndex);
+        long pendingTreeRoot = Memory.getLong(consumerAddress + StreamConsumer.PENDING_ROOT_OFFSET);
+        if (resumeRank < CountedTree.count(pendingTreeRoot)) {
+            pendingTreeRoot = tree.defragmentPathToRank(mover, pendingTreeRoot, resumeRank);
+            Memory.putLong(consumerAddress + StreamConsumer.PENDING_ROOT_OFFSET, pendingTreeRoot);
+            movePendingRecords(pendingTreeRoot, Memory.getLong(groupBlock + StreamGroup.PENDING_ROOT_OFFSET));
             return;
         }
-        if (CountedTree.count(pending) <= MOVABLE_PENDING_ENTRIES_MAX || MemoryCeiling.isNearLimitWith(0)) {
-            long moved = NamedBlocks.defragBlock(mover, consumers, consumerIndex);
-            for (boolean hasEntry = moved != block && cursor.seekFirst(pending); hasEntry; hasEntry = cursor.next()) {
-                PendingEntries.setConsumer(cursor.item(), moved);
+        if (CountedTree.count(pendingTreeRoot) <= MOVABLE_PENDING_ENTRIES_MAX || MemoryCeiling.isNearLimitWith(0)) {
+            long newAddress = NamedBlocks.defragBlock(mover, consumerListAddress, consumerIndex);
+            for (boolean hasEntry = newAddress != consumerAddress && cursor.seekFirst(pendingTreeRoot);
+                    hasEntry;
+                    hasEntry = cursor.next()) {
+                PendingEntries.setConsumer(cursor.item(), newAddress);
             }
         }
         consumerIndex++;
@@ -129,24 +132,26 @@ public final class StreamMover {
                 resumeRank < tree.rankAfterDefragmentedLeaf();
                 resumeRank++, cursor.next()) {
             long record = cursor.item();
-            long moved = mover.moveIfEvacuating(record, PendingEntries.RECORD_BYTES);
-            replaceItemAtCursor(consumerPendingRoot, record, moved);
-            replaceItemAtCursor(groupPendingRoot, record, moved);
+            long newAddress = mover.moveIfEvacuating(record, PendingEntries.RECORD_BYTES);
+            replaceItemAtCursor(consumerPendingRoot, record, newAddress);
+            replaceItemAtCursor(groupPendingRoot, record, newAddress);
         }
     }
 
-    /// Returns whether there may be more after the mover has seen `seenBlocksMax` blocks.
-    private boolean moveProducers(long root, long seenBlocksMax) {
-        long block = mover.moveIfEvacuating(StreamRoot.producersBlock(root), StreamProducers.BLOCK_BYTES);
-        StreamRoot.setProducersBlock(root, block);
-        long list = AddressList.defrag(mover, Memory.getLong(block + StreamProducers.PRODUCER_LIST_OFFSET));
-        Memory.putLong(block + StreamProducers.PRODUCER_LIST_OFFSET, list);
-        while (producerIndex < AddressList.count(list)) {
-            if (!moveProducerIds(NamedBlocks.defragBlock(mover, list, producerIndex))) {
+    /// Returns whether there may be more after the mover has seen `checkedBlocksMax` blocks.
+    private boolean moveProducers(long root, long checkedBlocksMax) {
+        long producersBlockAddress =
+                mover.moveIfEvacuating(StreamRoot.producersBlock(root), StreamProducers.BLOCK_BYTES);
+        StreamRoot.setProducersBlock(root, producersBlockAddress);
+        long producerListAddress =
+                AddressList.defrag(mover, Memory.getLong(producersBlockAddress + StreamProducers.PRODUCER_LIST_OFFSET));
+        Memory.putLong(producersBlockAddress + StreamProducers.PRODUCER_LIST_OFFSET, producerListAddress);
+        while (producerIndex < AddressList.count(producerListAddress)) {
+            if (!moveProducerIds(NamedBlocks.defragBlock(mover, producerListAddress, producerIndex))) {
                 producerIndex++;
                 resumeRank = 0;
             }
-            if (mover.checkedBlockCount() >= seenBlocksMax) {
+            if (mover.checkedBlockCount() >= checkedBlocksMax) {
                 return true;
             }
         }
@@ -154,32 +159,34 @@ public final class StreamMover {
     }
 
     /// Moves one leaf of a producer's tree with its ids; returns false if there was none left.
-    private boolean moveProducerIds(long block) {
-        long byEntry = StreamProducers.idsByEntry(block);
-        if (resumeRank >= CountedTree.count(byEntry)) {
+    private boolean moveProducerIds(long producerAddress) {
+        long idsByEntryRoot = StreamProducers.idsByEntryTreeRoot(producerAddress);
+        if (resumeRank >= CountedTree.count(idsByEntryRoot)) {
             return false;
         }
-        long byName = AddressList.defrag(mover, StreamProducers.idsByName(block));
-        Memory.putLong(block + StreamProducers.IDS_BY_NAME_OFFSET, byName);
-        byEntry = tree.defragmentPathToRank(mover, byEntry, resumeRank);
-        Memory.putLong(block + StreamProducers.IDS_BY_ENTRY_OFFSET, byEntry);
-        for (tree.seekRank(byEntry, resumeRank, cursor);
+        long idsByNameAddress = AddressList.defrag(mover, StreamProducers.idsByNameListAddress(producerAddress));
+        Memory.putLong(producerAddress + StreamProducers.IDS_BY_NAME_OFFSET, idsByNameAddress);
+        idsByEntryRoot = tree.defragmentPathToRank(mover, idsByEntryRoot, resumeRank);
+        Memory.putLong(producerAddress + StreamProducers.IDS_BY_ENTRY_OFFSET, idsByEntryRoot);
+        for (tree.seekRank(idsByEntryRoot, resumeRank, cursor);
                 resumeRank < tree.rankAfterDefragmentedLeaf();
                 resumeRank++, cursor.next()) {
-            long id = cursor.item();
+            long idBlockAddress = cursor.item();
             replaceItemAtCursor(
-                    byEntry,
-                    id,
+                    idsByEntryRoot,
+                    idBlockAddress,
                     NamedBlocks.defragBlock(
-                            mover, byName, NamedBlocks.insertionIndex(byName, NamedBlocks.name(id, name))));
+                            mover,
+                            idsByNameAddress,
+                            NamedBlocks.insertionIndex(idsByNameAddress, NamedBlocks.name(idBlockAddress, nameView))));
         }
         return true;
     }
 
     /// Changes the entry with the cursor's key.
-    private void replaceItemAtCursor(long root, long item, long moved) {
-        if (moved != item) {
-            tree.replaceItem(root, cursor.keyHigh(), cursor.keyLow(), item, moved);
+    private void replaceItemAtCursor(long root, long item, long newAddress) {
+        if (newAddress != item) {
+            tree.replaceItem(root, cursor.keyHigh(), cursor.keyLow(), item, newAddress);
         }
     }
 }

@@ -26,51 +26,51 @@ public final class StreamProducers {
     /// Receives the ids; slices are valid during the call only.
     @FunctionalInterface
     public interface Visitor {
-        void visit(Slice producer, Slice id, StreamId entry);
+        void visit(Slice producerName, Slice idempotentId, StreamId entryId);
     }
 
     static final int BLOCK_BYTES = 40;
-    static final int RETENTION_OFFSET = 0;
+    static final int RETENTION_SECONDS_OFFSET = 0;
     static final int IDS_PER_PRODUCER_MAX_OFFSET = 4;
     static final int IDS_ADDED_OFFSET = 8;
     static final int DUPLICATE_COUNT_OFFSET = 16;
     static final int PRODUCER_LIST_OFFSET = 24;
     static final int NEXT_PRODUCER_TO_CLEAN_OFFSET = 32;
 
-    static final int PRODUCER_BYTES = 16;
+    static final int PRODUCER_FIXED_FIELDS_BYTES = 16;
     static final int IDS_BY_ENTRY_OFFSET = 8;
     static final int IDS_BY_NAME_OFFSET = 16;
 
-    static final int ID_BYTES = 16;
+    static final int ID_FIXED_FIELDS_BYTES = 16;
     static final int ENTRY_ID_OFFSET = 8;
 
-    private final Slice producerName = new Slice();
-    private final Slice idName = new Slice();
-    private long block;
+    private final Slice producerNameView = new Slice();
+    private final Slice idempotentIdView = new Slice();
+    private long blockAddress;
 
     StreamProducers pointTo(long newBlock) {
-        block = newBlock;
+        blockAddress = newBlock;
         return this;
     }
 
     /// For how many seconds an id is kept.
     public int retentionSeconds() {
-        return Memory.getInt(block + RETENTION_OFFSET);
+        return Memory.getInt(blockAddress + RETENTION_SECONDS_OFFSET);
     }
 
     /// How many ids are kept for each producer.
     public int idsPerProducerMax() {
-        return Memory.getInt(block + IDS_PER_PRODUCER_MAX_OFFSET);
+        return Memory.getInt(blockAddress + IDS_PER_PRODUCER_MAX_OFFSET);
     }
 
     /// How many ids were ever added.
     public long idsAdded() {
-        return Memory.getLong(block + IDS_ADDED_OFFSET);
+        return Memory.getLong(blockAddress + IDS_ADDED_OFFSET);
     }
 
     /// How many entries were sent again.
     public long duplicateCount() {
-        return Memory.getLong(block + DUPLICATE_COUNT_OFFSET);
+        return Memory.getLong(blockAddress + DUPLICATE_COUNT_OFFSET);
     }
 
     public int producerCount() {
@@ -79,130 +79,137 @@ public final class StreamProducers {
 
     /// Number of ids of all producers.
     public long idCount() {
-        long ids = 0;
+        long idCount = 0;
         for (int i = 0; i < producerCount(); i++) {
-            ids += idCount(i);
+            idCount += idCount(i);
         }
-        return ids;
+        return idCount;
     }
 
     /// Number of ids of the producer at an index.
     public int idCount(int producerIndex) {
-        return AddressList.count(idsByName(AddressList.at(producerList(), producerIndex)));
+        return AddressList.count(idsByNameListAddress(AddressList.at(producerList(), producerIndex)));
     }
 
     /// Passes on the ids of the producer at an index, the oldest first.
     public void forEachId(int producerIndex, Visitor visitor) {
-        long at = AddressList.at(producerList(), producerIndex);
-        NamedBlocks.name(at, producerName);
+        long producerAddress = AddressList.at(producerList(), producerIndex);
+        NamedBlocks.name(producerAddress, producerNameView);
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.seekFirst(idsByEntry(at)); hasEntry; hasEntry = cursor.next()) {
-            var entry = new StreamId(cursor.keyHigh(), cursor.keyLow());
-            visitor.visit(producerName, NamedBlocks.name(cursor.item(), idName), entry);
+        for (boolean hasEntry = cursor.seekFirst(idsByEntryTreeRoot(producerAddress));
+                hasEntry;
+                hasEntry = cursor.next()) {
+            var entryId = new StreamId(cursor.keyHigh(), cursor.keyLow());
+            visitor.visit(producerNameView, NamedBlocks.name(cursor.item(), idempotentIdView), entryId);
         }
     }
 
     /// The name of the producer at an index.
     public Slice producerName(int producerIndex) {
-        return NamedBlocks.name(AddressList.at(producerList(), producerIndex), producerName);
+        return NamedBlocks.name(AddressList.at(producerList(), producerIndex), producerNameView);
     }
 
     private long producerList() {
-        return Memory.getLong(block + PRODUCER_LIST_OFFSET);
+        return Memory.getLong(blockAddress + PRODUCER_LIST_OFFSET);
     }
 
-    static long idsByEntry(long producer) {
-        return Memory.getLong(producer + IDS_BY_ENTRY_OFFSET);
+    static long idsByEntryTreeRoot(long producerAddress) {
+        return Memory.getLong(producerAddress + IDS_BY_ENTRY_OFFSET);
     }
 
-    static long idsByName(long producer) {
-        return Memory.getLong(producer + IDS_BY_NAME_OFFSET);
+    static long idsByNameListAddress(long producerAddress) {
+        return Memory.getLong(producerAddress + IDS_BY_NAME_OFFSET);
     }
 
-    static StreamId entryIdOf(long id) {
-        return new StreamId(Memory.getLong(id + ENTRY_ID_OFFSET), Memory.getLong(id + ENTRY_ID_OFFSET + 8));
+    static StreamId entryIdOf(long idBlockAddress) {
+        return new StreamId(
+                Memory.getLong(idBlockAddress + ENTRY_ID_OFFSET), Memory.getLong(idBlockAddress + ENTRY_ID_OFFSET + 8));
     }
 
     /// Number of producers in a block, which may be 0.
-    static int producerCount(long block) {
-        return block == 0 ? 0 : AddressList.count(Memory.getLong(block + PRODUCER_LIST_OFFSET));
+    static int producerCount(long blockAddress) {
+        return blockAddress == 0 ? 0 : AddressList.count(Memory.getLong(blockAddress + PRODUCER_LIST_OFFSET));
     }
 
     /// About how many blocks there are to free.
-    static long estimateBlocksToFree(long block) {
-        return block == 0 ? 0 : new StreamProducers().pointTo(block).idCount();
+    static long estimateBlocksToFree(long blockAddress) {
+        return blockAddress == 0
+                ? 0
+                : new StreamProducers().pointTo(blockAddress).idCount();
     }
 
-    static long allocatedBytes(long block) {
-        if (block == 0) {
+    static long allocatedBytes(long blockAddress) {
+        if (blockAddress == 0) {
             return 0;
         }
-        long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
-        long bytes = SizeClass.roundUpToBlockBytes(BLOCK_BYTES) + AddressList.bytes(list);
-        for (int i = 0; i < AddressList.count(list); i++) {
-            long producer = AddressList.at(list, i);
-            long ids = idsByName(producer);
-            bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(producer))
-                    + AddressList.bytes(ids)
-                    + CountedTree.allocatedBytes(idsByEntry(producer));
-            for (int k = 0; k < AddressList.count(ids); k++) {
-                bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(AddressList.at(ids, k)));
+        long producerListAddress = Memory.getLong(blockAddress + PRODUCER_LIST_OFFSET);
+        long bytes = SizeClass.roundUpToBlockBytes(BLOCK_BYTES) + AddressList.bytes(producerListAddress);
+        for (int i = 0; i < AddressList.count(producerListAddress); i++) {
+            long producerAddress = AddressList.at(producerListAddress, i);
+            long idListAddress = idsByNameListAddress(producerAddress);
+            bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(producerAddress))
+                    + AddressList.bytes(idListAddress)
+                    + CountedTree.allocatedBytes(idsByEntryTreeRoot(producerAddress));
+            for (int k = 0; k < AddressList.count(idListAddress); k++) {
+                bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(AddressList.at(idListAddress, k)));
             }
         }
         return bytes;
     }
 
-    static void free(SlabCache cache, long block) {
-        if (block != 0) {
-            freeProducerList(cache, Memory.getLong(block + PRODUCER_LIST_OFFSET));
-            cache.free(block, BLOCK_BYTES);
+    static void free(SlabCache cache, long blockAddress) {
+        if (blockAddress != 0) {
+            freeProducerList(cache, Memory.getLong(blockAddress + PRODUCER_LIST_OFFSET));
+            cache.free(blockAddress, BLOCK_BYTES);
         }
     }
 
     /// Frees a list of producers with their ids.
-    static void freeProducerList(SlabCache cache, long list) {
-        for (int i = 0; i < AddressList.count(list); i++) {
-            freeProducer(cache, AddressList.at(list, i));
+    static void freeProducerList(SlabCache cache, long producerListAddress) {
+        for (int i = 0; i < AddressList.count(producerListAddress); i++) {
+            freeProducer(cache, AddressList.at(producerListAddress, i));
         }
-        AddressList.free(cache, list);
+        AddressList.free(cache, producerListAddress);
     }
 
-    static void freeProducer(SlabCache cache, long producer) {
-        long ids = idsByName(producer);
-        for (int i = 0; i < AddressList.count(ids); i++) {
-            NamedBlocks.free(cache, AddressList.at(ids, i));
+    static void freeProducer(SlabCache cache, long producerAddress) {
+        long idListAddress = idsByNameListAddress(producerAddress);
+        for (int i = 0; i < AddressList.count(idListAddress); i++) {
+            NamedBlocks.free(cache, AddressList.at(idListAddress, i));
         }
-        AddressList.free(cache, ids);
-        CountedTree.free(cache, idsByEntry(producer));
-        NamedBlocks.free(cache, producer);
+        AddressList.free(cache, idListAddress);
+        CountedTree.free(cache, idsByEntryTreeRoot(producerAddress));
+        NamedBlocks.free(cache, producerAddress);
     }
 
     /// Returns a deep copy of the block.
-    static long copy(SlabCache cache, CountedTree tree, long block) {
-        if (block == 0) {
+    static long copy(SlabCache cache, CountedTree tree, long blockAddress) {
+        if (blockAddress == 0) {
             return 0;
         }
-        long copy = StreamMemory.copyBlock(cache, block, BLOCK_BYTES);
-        long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
-        long copied = 0;
+        long copyAddress = StreamMemory.copyBlock(cache, blockAddress, BLOCK_BYTES);
+        long producerListAddress = Memory.getLong(blockAddress + PRODUCER_LIST_OFFSET);
+        long copiedListAddress = 0;
         var name = new Slice();
-        for (int i = 0; i < AddressList.count(list); i++) {
-            long before = AddressList.at(list, i);
-            long producer = StreamMemory.copyBlock(cache, before, NamedBlocks.bytes(before));
-            long byEntry = 0;
-            long byName = 0;
-            for (int k = 0; k < AddressList.count(idsByName(before)); k++) {
-                long id = AddressList.at(idsByName(before), k);
-                long copiedId = StreamMemory.copyBlock(cache, id, NamedBlocks.bytes(id));
-                var entry = entryIdOf(id);
-                byEntry = tree.insert(byEntry, entry.ms(), entry.seq(), copiedId);
-                byName = NamedBlocks.add(cache, byName, copiedId, NamedBlocks.name(copiedId, name));
+        for (int i = 0; i < AddressList.count(producerListAddress); i++) {
+            long sourceProducerAddress = AddressList.at(producerListAddress, i);
+            long producerCopyAddress =
+                    StreamMemory.copyBlock(cache, sourceProducerAddress, NamedBlocks.bytes(sourceProducerAddress));
+            long idsByEntryRoot = 0;
+            long idsByNameAddress = 0;
+            for (int k = 0; k < AddressList.count(idsByNameListAddress(sourceProducerAddress)); k++) {
+                long idBlockAddress = AddressList.at(idsByNameListAddress(sourceProducerAddress), k);
+                long copiedId = StreamMemory.copyBlock(cache, idBlockAddress, NamedBlocks.bytes(idBlockAddress));
+                var entryId = entryIdOf(idBlockAddress);
+                idsByEntryRoot = tree.insert(idsByEntryRoot, entryId.ms(), entryId.seq(), copiedId);
+                idsByNameAddress = NamedBlocks.add(cache, idsByNameAddress, copiedId, NamedBlocks.name(copiedId, name));
             }
-            Memory.putLong(producer + IDS_BY_ENTRY_OFFSET, byEntry);
-            Memory.putLong(producer + IDS_BY_NAME_OFFSET, byName);
-            copied = NamedBlocks.add(cache, copied, producer, NamedBlocks.name(producer, name));
+            Memory.putLong(producerCopyAddress + IDS_BY_ENTRY_OFFSET, idsByEntryRoot);
+            Memory.putLong(producerCopyAddress + IDS_BY_NAME_OFFSET, idsByNameAddress);
+            copiedListAddress = NamedBlocks.add(
+                    cache, copiedListAddress, producerCopyAddress, NamedBlocks.name(producerCopyAddress, name));
         }
-        Memory.putLong(copy + PRODUCER_LIST_OFFSET, copied);
-        return copy;
+        Memory.putLong(copyAddress + PRODUCER_LIST_OFFSET, copiedListAddress);
+        return copyAddress;
     }
 }

@@ -80,11 +80,11 @@ final class StreamRoot {
         return Memory.getLong(root + ENTRIES_ADDED_OFFSET);
     }
 
-    static void setEntriesAdded(long root, long added) {
-        Memory.putLong(root + ENTRIES_ADDED_OFFSET, added);
+    static void setEntriesAdded(long root, long entriesAdded) {
+        Memory.putLong(root + ENTRIES_ADDED_OFFSET, entriesAdded);
     }
 
-    static int widestEntryFields(long root) {
+    static int widestEntryFieldCount(long root) {
         return Memory.getInt(root + WIDEST_ENTRY_FIELDS_OFFSET);
     }
 
@@ -92,8 +92,8 @@ final class StreamRoot {
         return Memory.getInt(root + LARGEST_ENTRY_BYTES_OFFSET);
     }
 
-    static void updateLargestEntrySize(long root, int fields, long bytes) {
-        Memory.putInt(root + WIDEST_ENTRY_FIELDS_OFFSET, Math.max(widestEntryFields(root), fields));
+    static void updateLargestEntrySize(long root, int fieldCount, long bytes) {
+        Memory.putInt(root + WIDEST_ENTRY_FIELDS_OFFSET, Math.max(widestEntryFieldCount(root), fieldCount));
         Memory.putInt(root + LARGEST_ENTRY_BYTES_OFFSET, Math.clamp(bytes, largestEntryBytes(root), Integer.MAX_VALUE));
     }
 
@@ -101,8 +101,8 @@ final class StreamRoot {
         return Memory.getLong(root + CHUNKS_OFFSET);
     }
 
-    static void setChunkTreeOrMarker(long root, long chunks) {
-        Memory.putLong(root + CHUNKS_OFFSET, chunks);
+    static void setChunkTreeOrMarker(long root, long chunkTreeOrMarker) {
+        Memory.putLong(root + CHUNKS_OFFSET, chunkTreeOrMarker);
     }
 
     /// Whether the chunks are in a tree.
@@ -114,16 +114,16 @@ final class StreamRoot {
         return Memory.getLong(root + GROUPS_OFFSET);
     }
 
-    static void setGroupList(long root, long groups) {
-        Memory.putLong(root + GROUPS_OFFSET, groups);
+    static void setGroupList(long root, long groupListAddress) {
+        Memory.putLong(root + GROUPS_OFFSET, groupListAddress);
     }
 
     static long producersBlock(long root) {
         return Memory.getLong(root + PRODUCERS_OFFSET);
     }
 
-    static void setProducersBlock(long root, long producers) {
-        Memory.putLong(root + PRODUCERS_OFFSET, producers);
+    static void setProducersBlock(long root, long producersBlockAddress) {
+        Memory.putLong(root + PRODUCERS_OFFSET, producersBlockAddress);
     }
 
     static long inlineChunkIdMs(long root) {
@@ -139,7 +139,7 @@ final class StreamRoot {
         Memory.putLong(root + INLINE_CHUNK_ID_OFFSET + 8, seq);
     }
 
-    static long inlineChunk(long root) {
+    static long inlineChunkAddress(long root) {
         return root + BYTES;
     }
 }

@@ -4,14 +4,14 @@ package io.redpoll.node.store.stream;
 ///
 /// @param isByMinId whether `minId` is used; otherwise `maxLength`
 /// @param isApproximate whether to remove whole chunks only, so that a few more entries may stay
-/// @param limit the most entries to remove; 0 for no limit
+/// @param removedEntriesMax the most entries to remove; 0 for no limit
 /// @param pendingEntryPolicy what to do with entries that consumer groups still refer to
 public record StreamTrim(
         boolean isByMinId,
         long maxLength,
         StreamId minId,
         boolean isApproximate,
-        long limit,
+        long removedEntriesMax,
         References pendingEntryPolicy) {
     /// What happens to the pending entries of groups when the entries themselves are removed.
     public enum References {

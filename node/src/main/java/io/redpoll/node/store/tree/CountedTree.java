@@ -44,13 +44,13 @@ public class CountedTree {
 
     // The path of the last descent: its nodes, and the index in each of them.
     private final long[] pathNodes = new long[DEPTH_MAX];
-    private final int[] pathIndexes = new int[DEPTH_MAX];
+    private final int[] pathChildIndexes = new int[DEPTH_MAX];
     private int pathDepth;
-    private long foundLeaf;
+    private long foundLeafAddress;
     private int indexInLeaf;
 
     private long removedItem;
-    private long rankAfterMove;
+    private long rankAfterDefragmentedLeaf;
 
     /// @param keyBytes 8 or 16
     public CountedTree(SlabCache cache, int keyBytes) {
@@ -62,8 +62,8 @@ public class CountedTree {
 
     /// How an entry's item compares with the sought item, if their keys of 8 bytes are equal: negative, 0 or
     /// positive. By default items are unsigned numbers.
-    protected int compareItems(long item, long sought) {
-        return Long.compareUnsigned(item, sought);
+    protected int compareItems(long item, long otherItem) {
+        return Long.compareUnsigned(item, otherItem);
     }
 
     /// Number of entries.
@@ -77,33 +77,33 @@ public class CountedTree {
     /// @return the new root
     public long insert(long root, long keyHigh, long keyLow, long item) {
         if (root == 0) {
-            long added = TreeNode.create(cache, 0, keyBytes, TreeNode.rootLeafCapacityFor(1, keyBytes));
-            TreeNode.setCount(added, 1);
-            writeEntry(added, 0, keyHigh, keyLow, item);
-            return added;
+            long newNodeAddress = TreeNode.create(cache, 0, keyBytes, TreeNode.rootLeafCapacityFor(1, keyBytes));
+            TreeNode.setCount(newNodeAddress, 1);
+            writeEntry(newNodeAddress, 0, keyHigh, keyLow, item);
+            return newNodeAddress;
         }
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descendToTarget(root);
         assert !isTargetFound() : "an entry was added twice";
-        if (TreeNode.count(foundLeaf) == TreeNode.capacity(foundLeaf)) {
-            if (TreeNode.capacity(foundLeaf) == leafCapacity) {
+        if (TreeNode.count(foundLeafAddress) == TreeNode.capacity(foundLeafAddress)) {
+            if (TreeNode.capacity(foundLeafAddress) == leafCapacity) {
                 return insertWithSplit(root, item);
             }
-            int count = TreeNode.count(foundLeaf);
-            foundLeaf = resizeRootLeaf(foundLeaf, count + 1 + (count >>> 1));
+            int count = TreeNode.count(foundLeafAddress);
+            foundLeafAddress = resizeRootLeaf(foundLeafAddress, count + 1 + (count >>> 1));
         }
-        TreeNode.insertGap(foundLeaf, indexInLeaf);
-        writeEntry(foundLeaf, indexInLeaf, keyHigh, keyLow, item);
+        TreeNode.insertGap(foundLeafAddress, indexInLeaf);
+        writeEntry(foundLeafAddress, indexInLeaf, keyHigh, keyLow, item);
         if (pathDepth == 0) {
-            return foundLeaf;
+            return foundLeafAddress;
         }
-        boolean isFirst = indexInLeaf == 0;
+        boolean isFirstInNode = indexInLeaf == 0;
         for (int d = pathDepth - 1; d >= 0; d--) {
-            TreeNode.addEntriesBelow(pathNodes[d], pathIndexes[d], 1);
-            if (isFirst) {
+            TreeNode.addToSubtreeEntryCount(pathNodes[d], pathChildIndexes[d], 1);
+            if (isFirstInNode) {
                 TreeNode.copyFirstEntryOfChild(
-                        pathNodes[d], pathIndexes[d], d == pathDepth - 1 ? foundLeaf : pathNodes[d + 1]);
-                isFirst = pathIndexes[d] == 0;
+                        pathNodes[d], pathChildIndexes[d], d == pathDepth - 1 ? foundLeafAddress : pathNodes[d + 1]);
+                isFirstInNode = pathChildIndexes[d] == 0;
             }
         }
         return root;
@@ -124,7 +124,7 @@ public class CountedTree {
         if (!isTargetFound()) {
             return root;
         }
-        removedItem = item(foundLeaf, indexInLeaf);
+        removedItem = item(foundLeafAddress, indexInLeaf);
         return removeEntries(root, 1);
     }
 
@@ -132,25 +132,25 @@ public class CountedTree {
     ///
     /// @return the new root; [#rankAfterDefragmentedLeaf()] then returns the first rank of the next leaf
     public long defragmentPathToRank(BlockMover mover, long root, long rank) {
-        long top = mover.moveIfEvacuating(root, TreeNode.allocatedBytes(root));
-        long node = top;
-        long left = rank;
+        long newRootAddress = mover.moveIfEvacuating(root, TreeNode.allocatedBytes(root));
+        long node = newRootAddress;
+        long remainingRank = rank;
         while (TreeNode.level(node) > 0) {
-            int child = 0;
-            long below = TreeNode.entriesBelow(node, 0);
-            while (left >= below) {
-                left -= below;
-                below = TreeNode.entriesBelow(node, ++child);
+            int childIndex = 0;
+            long childEntryCount = TreeNode.subtreeEntryCount(node, 0);
+            while (remainingRank >= childEntryCount) {
+                remainingRank -= childEntryCount;
+                childEntryCount = TreeNode.subtreeEntryCount(node, ++childIndex);
             }
-            node = TreeNode.relocateChild(mover, node, child);
+            node = TreeNode.relocateChild(mover, node, childIndex);
         }
-        rankAfterMove = rank - left + TreeNode.count(node);
-        return top;
+        rankAfterDefragmentedLeaf = rank - remainingRank + TreeNode.count(node);
+        return newRootAddress;
     }
 
     /// The rank after the leaf that [#defragmentPathToRank(BlockMover, long, long)] has reached.
     public long rankAfterDefragmentedLeaf() {
-        return rankAfterMove;
+        return rankAfterDefragmentedLeaf;
     }
 
     /// The item of the entry that [#remove(long, long, long, long)] removed, or [#NO_ITEM].
@@ -163,15 +163,15 @@ public class CountedTree {
     ///
     /// @return the new root
     public long removeRange(long root, long rank, long count) {
-        long left = count;
-        long after = root;
-        while (left > 0) {
-            descendToRank(after, rank);
-            int taken = (int) Math.min(left, TreeNode.count(foundLeaf) - indexInLeaf);
-            after = removeEntries(after, taken);
-            left -= taken;
+        long remainingCount = count;
+        long newRootAddress = root;
+        while (remainingCount > 0) {
+            descendToRank(newRootAddress, rank);
+            int removedFromLeaf = (int) Math.min(remainingCount, TreeNode.count(foundLeafAddress) - indexInLeaf);
+            newRootAddress = removeEntries(newRootAddress, removedFromLeaf);
+            remainingCount -= removedFromLeaf;
         }
-        return after;
+        return newRootAddress;
     }
 
     /// Replaces the item of an existing entry by one with the same order. The old item must still be valid for
@@ -180,12 +180,12 @@ public class CountedTree {
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descendToTarget(root);
         assert isTargetFound() : "no entry to replace";
-        Memory.putLong(TreeNode.entryAddress(foundLeaf, indexInLeaf) + keyBytes, replacement);
-        boolean isFirst = indexInLeaf == 0;
-        for (int d = pathDepth - 1; d >= 0 && isFirst; d--) {
+        Memory.putLong(TreeNode.entryAddress(foundLeafAddress, indexInLeaf) + keyBytes, replacement);
+        boolean isFirstInNode = indexInLeaf == 0;
+        for (int d = pathDepth - 1; d >= 0 && isFirstInNode; d--) {
             TreeNode.copyFirstEntryOfChild(
-                    pathNodes[d], pathIndexes[d], d == pathDepth - 1 ? foundLeaf : pathNodes[d + 1]);
-            isFirst = pathIndexes[d] == 0;
+                    pathNodes[d], pathChildIndexes[d], d == pathDepth - 1 ? foundLeafAddress : pathNodes[d + 1]);
+            isFirstInNode = pathChildIndexes[d] == 0;
         }
     }
 
@@ -199,7 +199,7 @@ public class CountedTree {
         }
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
         descendToTarget(root);
-        cursor.moveToEntryOrNextLeaf(foundLeaf, indexInLeaf);
+        cursor.moveToEntryOrNextLeaf(foundLeafAddress, indexInLeaf);
         return isTargetFound();
     }
 
@@ -211,7 +211,7 @@ public class CountedTree {
         }
         setSearchTarget(keyHigh, keyLow, Tie.BEHIND, NO_ITEM);
         descendToTarget(root);
-        return cursor.moveToEntryOrNextLeaf(foundLeaf, indexInLeaf);
+        return cursor.moveToEntryOrNextLeaf(foundLeafAddress, indexInLeaf);
     }
 
     /// Goes to the last entry with the key or a smaller one.
@@ -222,7 +222,7 @@ public class CountedTree {
         }
         setSearchTarget(keyHigh, keyLow, Tie.BEFORE, NO_ITEM);
         descendToTarget(root);
-        return cursor.moveToEntryOrPreviousLeaf(foundLeaf, indexInLeaf - 1);
+        return cursor.moveToEntryOrPreviousLeaf(foundLeafAddress, indexInLeaf - 1);
     }
 
     /// Number of entries before an entry, which need not exist.
@@ -249,7 +249,7 @@ public class CountedTree {
             return false;
         }
         descendToRank(root, rank);
-        return cursor.moveToEntryOrNextLeaf(foundLeaf, indexInLeaf);
+        return cursor.moveToEntryOrNextLeaf(foundLeafAddress, indexInLeaf);
     }
 
     public boolean seekFirst(long root, TreeCursor cursor) {
@@ -264,7 +264,7 @@ public class CountedTree {
         }
         long node = root;
         while (TreeNode.level(node) > 0) {
-            node = TreeNode.child(node, 0);
+            node = TreeNode.childAddress(node, 0);
         }
         return cursor.moveToEntryOrNextLeaf(node, 0);
     }
@@ -281,7 +281,7 @@ public class CountedTree {
         if (TreeNode.level(root) > 0) {
             int count = TreeNode.count(root);
             for (int i = 0; i < count; i++) {
-                free(cache, TreeNode.child(root, i));
+                free(cache, TreeNode.childAddress(root, i));
             }
         }
         TreeNode.free(cache, root);
@@ -296,7 +296,7 @@ public class CountedTree {
         if (TreeNode.level(root) > 0) {
             int count = TreeNode.count(root);
             for (int i = 0; i < count; i++) {
-                bytes += allocatedBytes(TreeNode.child(root, i));
+                bytes += allocatedBytes(TreeNode.childAddress(root, i));
             }
         }
         return bytes;
@@ -310,8 +310,8 @@ public class CountedTree {
         descendToTarget(root);
         long rank = indexInLeaf;
         for (int d = 0; d < pathDepth; d++) {
-            for (int i = 0; i < pathIndexes[d]; i++) {
-                rank += TreeNode.entriesBelow(pathNodes[d], i);
+            for (int i = 0; i < pathChildIndexes[d]; i++) {
+                rank += TreeNode.subtreeEntryCount(pathNodes[d], i);
             }
         }
         return rank;
@@ -330,43 +330,43 @@ public class CountedTree {
         long node = root;
         pathDepth = 0;
         while (TreeNode.level(node) > 0) {
-            int child = Math.max(0, countBeforeTarget(node, true) - 1);
+            int childIndex = Math.max(0, countBeforeTarget(node, true) - 1);
             pathNodes[pathDepth] = node;
-            pathIndexes[pathDepth++] = child;
-            node = TreeNode.child(node, child);
+            pathChildIndexes[pathDepth++] = childIndex;
+            node = TreeNode.childAddress(node, childIndex);
         }
-        foundLeaf = node;
+        foundLeafAddress = node;
         indexInLeaf = countBeforeTarget(node, false);
     }
 
     private void descendToRank(long root, long rank) {
         long node = root;
-        long left = rank;
+        long remainingRank = rank;
         pathDepth = 0;
         while (TreeNode.level(node) > 0) {
-            int child = 0;
-            long below = TreeNode.entriesBelow(node, 0);
-            while (left >= below) {
-                left -= below;
-                below = TreeNode.entriesBelow(node, ++child);
+            int childIndex = 0;
+            long childEntryCount = TreeNode.subtreeEntryCount(node, 0);
+            while (remainingRank >= childEntryCount) {
+                remainingRank -= childEntryCount;
+                childEntryCount = TreeNode.subtreeEntryCount(node, ++childIndex);
             }
             pathNodes[pathDepth] = node;
-            pathIndexes[pathDepth++] = child;
-            node = TreeNode.child(node, child);
+            pathChildIndexes[pathDepth++] = childIndex;
+            node = TreeNode.childAddress(node, childIndex);
         }
-        foundLeaf = node;
-        indexInLeaf = (int) left;
+        foundLeafAddress = node;
+        indexInLeaf = (int) remainingRank;
     }
 
     /// How many of a node's entries are less than the search target or, if `orEqual`, less than or equal to it.
     private int countBeforeTarget(long node, boolean orEqual) {
-        int bytes = TreeNode.entryBytes(node);
-        long entries = TreeNode.entryAddress(node, 0);
+        int entryBytes = TreeNode.entryBytes(node);
+        long firstEntryAddress = TreeNode.entryAddress(node, 0);
         int low = 0;
         int high = TreeNode.count(node);
         while (low < high) {
             int middle = (low + high) >>> 1;
-            int order = compareToTarget(entries + (long) middle * bytes);
+            int order = compareToTarget(firstEntryAddress + (long) middle * entryBytes);
             if (order < 0 || (order == 0 && orEqual)) {
                 low = middle + 1;
             } else {
@@ -376,27 +376,27 @@ public class CountedTree {
         return low;
     }
 
-    private int compareToTarget(long entry) {
-        long key = Memory.getLong(entry);
+    private int compareToTarget(long entryAddress) {
+        long key = Memory.getLong(entryAddress);
         if (key != soughtKeyHigh) {
             return Long.compareUnsigned(key, soughtKeyHigh);
         }
         if (keyBytes == 16) {
-            long half = Memory.getLong(entry + 8);
-            if (half != soughtKeyLow) {
-                return Long.compareUnsigned(half, soughtKeyLow);
+            long keyLow = Memory.getLong(entryAddress + 8);
+            if (keyLow != soughtKeyLow) {
+                return Long.compareUnsigned(keyLow, soughtKeyLow);
             }
         }
         return switch (tieOrder) {
             case BEHIND -> 1;
             case BEFORE -> -1;
-            case BY_ITEM -> keyBytes == 16 ? 0 : compareItems(Memory.getLong(entry + 8), soughtItem);
+            case BY_ITEM -> keyBytes == 16 ? 0 : compareItems(Memory.getLong(entryAddress + 8), soughtItem);
         };
     }
 
     private boolean isTargetFound() {
-        return indexInLeaf < TreeNode.count(foundLeaf)
-                && compareToTarget(TreeNode.entryAddress(foundLeaf, indexInLeaf)) == 0;
+        return indexInLeaf < TreeNode.count(foundLeafAddress)
+                && compareToTarget(TreeNode.entryAddress(foundLeafAddress, indexInLeaf)) == 0;
     }
 
     private long item(long leaf, int index) {
@@ -404,50 +404,53 @@ public class CountedTree {
     }
 
     private void writeEntry(long leaf, int index, long keyHigh, long keyLow, long item) {
-        long entry = TreeNode.entryAddress(leaf, index);
-        Memory.putLong(entry, keyHigh);
+        long entryAddress = TreeNode.entryAddress(leaf, index);
+        Memory.putLong(entryAddress, keyHigh);
         if (keyBytes == 16) {
-            Memory.putLong(entry + 8, keyLow);
+            Memory.putLong(entryAddress + 8, keyLow);
         }
-        Memory.putLong(entry + keyBytes, item);
+        Memory.putLong(entryAddress + keyBytes, item);
     }
 
     /// Replaces a leaf that is the whole tree by one with room for `capacityMin` entries, and frees the old one.
     private long resizeRootLeaf(long leaf, int capacityMin) {
-        long rebuilt = TreeNode.create(cache, 0, keyBytes, TreeNode.rootLeafCapacityFor(capacityMin, keyBytes));
-        TreeNode.moveEntriesLeft(rebuilt, leaf, TreeNode.count(leaf));
+        long newLeafAddress = TreeNode.create(cache, 0, keyBytes, TreeNode.rootLeafCapacityFor(capacityMin, keyBytes));
+        TreeNode.moveEntriesLeft(newLeafAddress, leaf, TreeNode.count(leaf));
         TreeNode.free(cache, leaf);
-        return rebuilt;
+        return newLeafAddress;
     }
 
     /// Inserts the entry that was searched for into a full leaf. Splits the leaf, and its parents if they are full as
     /// well. At the edges of the tree the old node stays full, because further entries are likely at the same edge.
     private long insertWithSplit(long root, long item) {
-        boolean atEnd = indexInLeaf == leafCapacity && TreeNode.next(foundLeaf) == 0;
-        boolean atStart = indexInLeaf == 0 && TreeNode.previous(foundLeaf) == 0;
-        int kept = atEnd ? leafCapacity : atStart ? 0 : leafCapacity / 2;
-        long right = splitNode(foundLeaf, kept);
-        TreeNode.linkAfter(foundLeaf, right);
-        boolean goesRight = indexInLeaf >= kept && !atStart;
-        long target = goesRight ? right : foundLeaf;
-        int place = goesRight ? indexInLeaf - kept : indexInLeaf;
-        TreeNode.insertGap(target, place);
-        writeEntry(target, place, soughtKeyHigh, soughtKeyLow, item);
+        boolean atEnd = indexInLeaf == leafCapacity && TreeNode.next(foundLeafAddress) == 0;
+        boolean atStart = indexInLeaf == 0 && TreeNode.previous(foundLeafAddress) == 0;
+        int keptInLeafCount = atEnd ? leafCapacity : atStart ? 0 : leafCapacity / 2;
+        long right = splitNode(foundLeafAddress, keptInLeafCount);
+        TreeNode.linkAfter(foundLeafAddress, right);
+        boolean goesRight = indexInLeaf >= keptInLeafCount && !atStart;
+        long targetLeafAddress = goesRight ? right : foundLeafAddress;
+        int insertionIndex = goesRight ? indexInLeaf - keptInLeafCount : indexInLeaf;
+        TreeNode.insertGap(targetLeafAddress, insertionIndex);
+        writeEntry(targetLeafAddress, insertionIndex, soughtKeyHigh, soughtKeyLow, item);
 
-        long left = foundLeaf;
+        long left = foundLeafAddress;
         for (int d = pathDepth - 1; d >= 0; d--) {
             long node = pathNodes[d];
-            TreeNode.updateChildEntry(node, pathIndexes[d], left);
-            long added = right;
+            TreeNode.updateChildEntry(node, pathChildIndexes[d], left);
+            long newNodeAddress = right;
             right = 0;
-            if (added != 0) {
-                int at = pathIndexes[d] + 1;
+            if (newNodeAddress != 0) {
+                int childIndex = pathChildIndexes[d] + 1;
                 if (TreeNode.count(node) < innerCapacity) {
-                    insertChild(node, at, added);
+                    insertChild(node, childIndex, newNodeAddress);
                 } else {
                     int keptCount = atEnd ? innerCapacity : atStart ? 1 : innerCapacity / 2;
                     right = splitNode(node, keptCount);
-                    insertChild(at < keptCount ? node : right, at < keptCount ? at : at - keptCount, added);
+                    insertChild(
+                            childIndex < keptCount ? node : right,
+                            childIndex < keptCount ? childIndex : childIndex - keptCount,
+                            newNodeAddress);
                 }
             }
             left = node;
@@ -455,10 +458,10 @@ public class CountedTree {
         if (right == 0) {
             return root;
         }
-        long above = TreeNode.create(cache, TreeNode.level(root) + 1, keyBytes, innerCapacity);
-        insertChild(above, 0, root);
-        insertChild(above, 1, right);
-        return above;
+        long newRootAddress = TreeNode.create(cache, TreeNode.level(root) + 1, keyBytes, innerCapacity);
+        insertChild(newRootAddress, 0, root);
+        insertChild(newRootAddress, 1, right);
+        return newRootAddress;
     }
 
     private static void insertChild(long node, int index, long child) {
@@ -466,27 +469,27 @@ public class CountedTree {
         TreeNode.updateChildEntry(node, index, child);
     }
 
-    private long splitNode(long node, int kept) {
+    private long splitNode(long node, int keptCount) {
         long right = TreeNode.create(cache, TreeNode.level(node), keyBytes, TreeNode.capacity(node));
-        TreeNode.moveEntriesRight(node, right, TreeNode.count(node) - kept);
+        TreeNode.moveEntriesRight(node, right, TreeNode.count(node) - keptCount);
         return right;
     }
 
     /// Removes entries of the found leaf from the found index on, and rebalances the nodes above it.
     private long removeEntries(long root, int removedCount) {
-        TreeNode.removeEntries(foundLeaf, indexInLeaf, removedCount);
-        long child = foundLeaf;
+        TreeNode.removeEntries(foundLeafAddress, indexInLeaf, removedCount);
+        long child = foundLeafAddress;
         for (int d = pathDepth - 1; d >= 0; d--) {
             long node = pathNodes[d];
-            int at = pathIndexes[d];
+            int childIndex = pathChildIndexes[d];
             if (TreeNode.count(child) == 0) {
-                freeSubtree(child);
-                TreeNode.removeEntries(node, at, 1);
+                unlinkAndFreeNode(child);
+                TreeNode.removeEntries(node, childIndex, 1);
             } else {
-                TreeNode.addEntriesBelow(node, at, -removedCount);
-                TreeNode.copyFirstEntryOfChild(node, at, child);
+                TreeNode.addToSubtreeEntryCount(node, childIndex, -removedCount);
+                TreeNode.copyFirstEntryOfChild(node, childIndex, child);
                 if (TreeNode.count(child) <= TreeNode.capacity(child) / 3 && TreeNode.count(node) > 1) {
-                    rebalanceChildren(node, at == 0 ? 0 : at - 1);
+                    rebalanceChildren(node, childIndex == 0 ? 0 : childIndex - 1);
                 }
             }
             child = node;
@@ -495,30 +498,30 @@ public class CountedTree {
     }
 
     /// Merges two neighbouring children, or divides their entries evenly.
-    private void rebalanceChildren(long node, int at) {
-        long left = TreeNode.child(node, at);
-        long right = TreeNode.child(node, at + 1);
+    private void rebalanceChildren(long node, int leftChildIndex) {
+        long left = TreeNode.childAddress(node, leftChildIndex);
+        long right = TreeNode.childAddress(node, leftChildIndex + 1);
         int leftCount = TreeNode.count(left);
         int rightCount = TreeNode.count(right);
         int capacity = TreeNode.capacity(left);
         if (leftCount + rightCount <= capacity - capacity / 8) {
             TreeNode.moveEntriesLeft(left, right, rightCount);
-            freeSubtree(right);
-            TreeNode.addEntriesBelow(node, at, TreeNode.entriesBelow(node, at + 1));
-            TreeNode.removeEntries(node, at + 1, 1);
+            unlinkAndFreeNode(right);
+            TreeNode.addToSubtreeEntryCount(node, leftChildIndex, TreeNode.subtreeEntryCount(node, leftChildIndex + 1));
+            TreeNode.removeEntries(node, leftChildIndex + 1, 1);
             return;
         }
-        int half = (leftCount + rightCount) / 2;
-        if (leftCount > half) {
-            TreeNode.moveEntriesRight(left, right, leftCount - half);
+        int halfCount = (leftCount + rightCount) / 2;
+        if (leftCount > halfCount) {
+            TreeNode.moveEntriesRight(left, right, leftCount - halfCount);
         } else {
-            TreeNode.moveEntriesLeft(left, right, half - leftCount);
+            TreeNode.moveEntriesLeft(left, right, halfCount - leftCount);
         }
-        TreeNode.updateChildEntry(node, at, left);
-        TreeNode.updateChildEntry(node, at + 1, right);
+        TreeNode.updateChildEntry(node, leftChildIndex, left);
+        TreeNode.updateChildEntry(node, leftChildIndex + 1, right);
     }
 
-    private void freeSubtree(long node) {
+    private void unlinkAndFreeNode(long node) {
         if (TreeNode.level(node) == 0) {
             TreeNode.unlink(node);
         }
@@ -528,18 +531,19 @@ public class CountedTree {
     /// Simplifies the root after a removal: an empty tree has no root, an inner node with a single child is replaced by
     /// that child, and a small single leaf gets a smaller block.
     private long collapseRoot(long root) {
-        long top = root;
-        while (TreeNode.level(top) > 0 && TreeNode.count(top) == 1) {
-            long child = TreeNode.child(top, 0);
-            TreeNode.free(cache, top);
-            top = child;
+        long newRootAddress = root;
+        while (TreeNode.level(newRootAddress) > 0 && TreeNode.count(newRootAddress) == 1) {
+            long child = TreeNode.childAddress(newRootAddress, 0);
+            TreeNode.free(cache, newRootAddress);
+            newRootAddress = child;
         }
-        int count = TreeNode.count(top);
+        int count = TreeNode.count(newRootAddress);
         if (count == 0) {
-            TreeNode.free(cache, top);
+            TreeNode.free(cache, newRootAddress);
             return 0;
         }
-        boolean hasMuchRoom = TreeNode.level(top) == 0 && count < TreeNode.capacity(top) / 4;
-        return hasMuchRoom ? resizeRootLeaf(top, count + 1 + (count >>> 1)) : top;
+        boolean isMostlyEmptyLeaf =
+                TreeNode.level(newRootAddress) == 0 && count < TreeNode.capacity(newRootAddress) / 4;
+        return isMostlyEmptyLeaf ? resizeRootLeaf(newRootAddress, count + 1 + (count >>> 1)) : newRootAddress;
     }
 }

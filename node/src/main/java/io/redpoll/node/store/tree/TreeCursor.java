@@ -6,8 +6,8 @@ import io.redpoll.platform.bytes.Memory;
 ///
 /// Valid until the tree changes. Moves from leaf to leaf without using the inner nodes. Reused instead of allocated.
 public final class TreeCursor {
-    private long leaf;
-    private int index;
+    private long leafAddress;
+    private int indexInLeaf;
     private long entryAddress;
     private int keyBytes;
 
@@ -40,7 +40,7 @@ public final class TreeCursor {
         }
         long node = root;
         while (TreeNode.level(node) > 0) {
-            node = TreeNode.child(node, 0);
+            node = TreeNode.childAddress(node, 0);
         }
         return moveToEntryOrNextLeaf(node, 0);
     }
@@ -49,53 +49,53 @@ public final class TreeCursor {
     ///
     /// @return whether there is one
     public boolean next() {
-        return isAtEntry() && moveToEntryOrNextLeaf(leaf, index + 1);
+        return isAtEntry() && moveToEntryOrNextLeaf(leafAddress, indexInLeaf + 1);
     }
 
     /// Goes to the previous entry. Before the first one, the cursor is at no entry and cannot go back.
     ///
     /// @return whether there is one
     public boolean previous() {
-        return isAtEntry() && moveToEntryOrPreviousLeaf(leaf, index - 1);
+        return isAtEntry() && moveToEntryOrPreviousLeaf(leafAddress, indexInLeaf - 1);
     }
 
     /// Resets the cursor, so that it is not at any entry.
     void clear() {
-        leaf = 0;
+        leafAddress = 0;
         entryAddress = 0;
     }
 
     /// Moves to an entry of a leaf, or to the first entry of the next leaf if the index is past the end of this one.
-    boolean moveToEntryOrNextLeaf(long leaf, int index) {
-        if (index < TreeNode.count(leaf)) {
-            return moveTo(leaf, index);
+    boolean moveToEntryOrNextLeaf(long leafAddress, int indexInLeaf) {
+        if (indexInLeaf < TreeNode.count(leafAddress)) {
+            return moveTo(leafAddress, indexInLeaf);
         }
-        long next = TreeNode.next(leaf);
-        if (next != 0) {
-            return moveTo(next, 0);
+        long nextLeafAddress = TreeNode.next(leafAddress);
+        if (nextLeafAddress != 0) {
+            return moveTo(nextLeafAddress, 0);
         }
         clear();
         return false;
     }
 
     /// Moves to an entry of a leaf, or to the last one of the previous leaf if the index is −1.
-    boolean moveToEntryOrPreviousLeaf(long leaf, int index) {
-        if (index >= 0) {
-            return moveTo(leaf, index);
+    boolean moveToEntryOrPreviousLeaf(long leafAddress, int indexInLeaf) {
+        if (indexInLeaf >= 0) {
+            return moveTo(leafAddress, indexInLeaf);
         }
-        long previous = TreeNode.previous(leaf);
-        if (previous != 0) {
-            return moveTo(previous, TreeNode.count(previous) - 1);
+        long previousLeafAddress = TreeNode.previous(leafAddress);
+        if (previousLeafAddress != 0) {
+            return moveTo(previousLeafAddress, TreeNode.count(previousLeafAddress) - 1);
         }
         clear();
         return false;
     }
 
-    private boolean moveTo(long leaf, int index) {
-        this.leaf = leaf;
-        this.index = index;
-        entryAddress = TreeNode.entryAddress(leaf, index);
-        keyBytes = TreeNode.keyBytes(leaf);
+    private boolean moveTo(long leafAddress, int indexInLeaf) {
+        this.leafAddress = leafAddress;
+        this.indexInLeaf = indexInLeaf;
+        entryAddress = TreeNode.entryAddress(leafAddress, indexInLeaf);
+        keyBytes = TreeNode.keyBytes(leafAddress);
         return true;
     }
 }

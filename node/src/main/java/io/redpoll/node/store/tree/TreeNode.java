@@ -98,28 +98,28 @@ final class TreeNode {
     }
 
     /// The address of an inner node's child.
-    static long child(long node, int index) {
+    static long childAddress(long node, int index) {
         return Memory.getLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES);
     }
 
     /// Moves an inner node's child to another block, and returns its new address.
     static long relocateChild(BlockMover mover, long node, int index) {
-        long child = child(node, index);
-        long moved = mover.moveIfEvacuating(child, allocatedBytes(child));
-        if (moved != child) {
-            Memory.putLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES, moved);
-            if (next(moved) != 0) {
-                Memory.putLong(next(moved) + PREVIOUS_LEAF_OFFSET, moved);
+        long child = childAddress(node, index);
+        long newChildAddress = mover.moveIfEvacuating(child, allocatedBytes(child));
+        if (newChildAddress != child) {
+            Memory.putLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES, newChildAddress);
+            if (next(newChildAddress) != 0) {
+                Memory.putLong(next(newChildAddress) + PREVIOUS_LEAF_OFFSET, newChildAddress);
             }
-            if (previous(moved) != 0) {
-                Memory.putLong(previous(moved) + NEXT_LEAF_OFFSET, moved);
+            if (previous(newChildAddress) != 0) {
+                Memory.putLong(previous(newChildAddress) + NEXT_LEAF_OFFSET, newChildAddress);
             }
         }
-        return moved;
+        return newChildAddress;
     }
 
     /// Number of entries below a child of an inner node.
-    static long entriesBelow(long node, int index) {
+    static long subtreeEntryCount(long node, int index) {
         return Memory.getLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES + 8);
     }
 
@@ -131,14 +131,14 @@ final class TreeNode {
         }
         long total = 0;
         for (int i = 0; i < count; i++) {
-            total += entriesBelow(node, i);
+            total += subtreeEntryCount(node, i);
         }
         return total;
     }
 
-    static void addEntriesBelow(long node, int index, long difference) {
+    static void addToSubtreeEntryCount(long node, int index, long countDelta) {
         long address = entryAddress(node, index) + keyBytes(node) + ITEM_BYTES + 8;
-        Memory.putLong(address, Memory.getLong(address) + difference);
+        Memory.putLong(address, Memory.getLong(address) + countDelta);
     }
 
     /// Updates an inner node's entry after a change of its child.
@@ -204,24 +204,24 @@ final class TreeNode {
     }
 
     /// Links a new leaf after another one.
-    static void linkAfter(long leaf, long added) {
-        long next = next(leaf);
-        Memory.putLong(added + NEXT_LEAF_OFFSET, next);
-        Memory.putLong(added + PREVIOUS_LEAF_OFFSET, leaf);
-        Memory.putLong(leaf + NEXT_LEAF_OFFSET, added);
-        if (next != 0) {
-            Memory.putLong(next + PREVIOUS_LEAF_OFFSET, added);
+    static void linkAfter(long leaf, long newLeafAddress) {
+        long nextLeafAddress = next(leaf);
+        Memory.putLong(newLeafAddress + NEXT_LEAF_OFFSET, nextLeafAddress);
+        Memory.putLong(newLeafAddress + PREVIOUS_LEAF_OFFSET, leaf);
+        Memory.putLong(leaf + NEXT_LEAF_OFFSET, newLeafAddress);
+        if (nextLeafAddress != 0) {
+            Memory.putLong(nextLeafAddress + PREVIOUS_LEAF_OFFSET, newLeafAddress);
         }
     }
 
     static void unlink(long leaf) {
-        long next = next(leaf);
-        long previous = previous(leaf);
-        if (previous != 0) {
-            Memory.putLong(previous + NEXT_LEAF_OFFSET, next);
+        long nextLeafAddress = next(leaf);
+        long previousLeafAddress = previous(leaf);
+        if (previousLeafAddress != 0) {
+            Memory.putLong(previousLeafAddress + NEXT_LEAF_OFFSET, nextLeafAddress);
         }
-        if (next != 0) {
-            Memory.putLong(next + PREVIOUS_LEAF_OFFSET, previous);
+        if (nextLeafAddress != 0) {
+            Memory.putLong(nextLeafAddress + PREVIOUS_LEAF_OFFSET, previousLeafAddress);
         }
     }
 
