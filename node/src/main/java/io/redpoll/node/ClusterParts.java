@@ -146,7 +146,7 @@ final class ClusterParts implements AutoCloseable {
                         self -> self.toBuilder().setHostname(next).build()));
         state.configure(config.subscribe(ClusterDownConfig::of, next -> {
             state.configure(next);
-            keyWaits.redirectAll();
+            keyWaits.redirectWaitsOnMovedSlots();
         }));
         counters.setSlotCounting(
                 config.subscribe(RebalanceConfig::of, next -> counters.setSlotCounting(next.needsPerSlotCounters()))
@@ -156,7 +156,7 @@ final class ClusterParts implements AutoCloseable {
     /// Passes each new cluster map to the parts that depend on the role or on the slots.
     void subscribeToMapChanges(ShardMember member, KeyWaits keyWaits, Channels channels) {
         controlLink.addMapListener(member::onSlotMapChanged);
-        controlLink.addMapListener(map -> keyWaits.redirectAll());
+        controlLink.addMapListener(map -> keyWaits.redirectWaitsOnMovedSlots());
         controlLink.addMapListener(map -> channels.endSubscriptionsOfLostSlots(
                 slot -> map.belongsToOwnShard(slot) || map.stateOf(slot).isImporting()));
         controlLink.addMapListener(map -> bus.onMapChanged());

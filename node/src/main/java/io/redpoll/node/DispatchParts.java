@@ -68,9 +68,9 @@ final class DispatchParts implements AutoCloseable {
             KeyspaceObservers observers,
             AuditLog audit,
             LongSupplier monitorOutputBytesMax) {
-        pauses = new Pauses(state, keyspace.locks(), keyWaits::resumeAll);
+        pauses = new Pauses(state, keyspace.locks(), keyWaits::redirectOrRetryAll);
         longCommands = new LongCommands(state, pauses);
-        keyspace.setLongLockHoldListener(() -> longCommands.begin(false)::end);
+        keyspace.setLongLockHoldListener(() -> longCommands.registerRunningCommand(false)::end);
         commandLogs = new CommandLogs(clock, audit);
         monitors = new Monitors(clock, monitorOutputBytesMax);
         evictions = new Evictions(state, keyspace, commandLogs.latencyEvents);

@@ -124,7 +124,7 @@ class SentinelLimitsTest {
 
     @Test
     void waitingCommandsCountAgainstTheHeapBudget() throws IOException {
-        var others = BackgroundWork.admit(HeapBudget.COMMANDS.bytesMax() / 8);
+        var others = BackgroundWork.chargeHeapOrRefuse(HeapBudget.COMMANDS.bytesMax() / 8);
         try {
             assertRefused("too many administrative commands", "SENTINEL REMOVE m");
         } finally {

@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeNotifier {
     private final Keyspace keyspace;
     private final Counters counters;
-    private final Watches watches;
-    private final Tracking tracking;
-    private final Notifications notifications;
+    private final Watches watchedKeys;
+    private final Tracking clientCacheTracking;
+    private final Notifications keyspaceNotifications;
     private final TrackingObserver trackingObserver;
     private final NotificationObserver notificationObserver;
     private final KeyspaceObserver blockedClientObserver;
-    private final KeyspaceObserver[] registeredObservers;
-    private final boolean hasRegisteredObservers;
+    private final KeyspaceObserver[] extraObservers;
+    private final boolean hasExtraObservers;
     private final KeyspaceObserver[] allObservers;
-    private final ChangedKeys changedKeys = new ChangedKeys();
+    private final ChangedKeys unreportedChangedKeys = new ChangedKeys();
 
     /// Separate from the command's access, so that observers do not disturb its counts. Created at the first use.
     private @Nullable Access observerAccess;
@@ -39,37 +39,37 @@ public final class ChangeNotifier {
     ChangeNotifier(
             Keyspace keyspace,
             Counters counters,
-            Watches watches,
-            Tracking tracking,
-            Notifications notifications,
+            Watches watchedKeys,
+            Tracking clientCacheTracking,
+            Notifications keyspaceNotifications,
             KeyspaceObserver blockedClientObserver,
-            List<KeyspaceObserver> registeredObservers) {
+            List<KeyspaceObserver> extraObservers) {
         this.keyspace = keyspace;
         this.counters = counters;
-        this.watches = watches;
-        this.tracking = tracking;
-        this.notifications = notifications;
-        this.trackingObserver = new TrackingObserver(tracking);
-        this.notificationObserver = new NotificationObserver(notifications);
+        this.watchedKeys = watchedKeys;
+        this.clientCacheTracking = clientCacheTracking;
+        this.keyspaceNotifications = keyspaceNotifications;
+        this.trackingObserver = new TrackingObserver(clientCacheTracking);
+        this.notificationObserver = new NotificationObserver(keyspaceNotifications);
         this.blockedClientObserver = blockedClientObserver;
-        this.registeredObservers = registeredObservers.toArray(KeyspaceObserver[]::new);
-        this.hasRegisteredObservers = !registeredObservers.isEmpty();
+        this.extraObservers = extraObservers.toArray(KeyspaceObserver[]::new);
+        this.hasExtraObservers = !extraObservers.isEmpty();
         this.allObservers = Stream.concat(
-                        Stream.of(watches, trackingObserver, notificationObserver, blockedClientObserver),
-                        registeredObservers.stream())
+                        Stream.of(watchedKeys, trackingObserver, notificationObserver, blockedClientObserver),
+                        extraObservers.stream())
                 .toArray(KeyspaceObserver[]::new);
     }
 
     /// Whether the next command must report its writes and events. The caller checks for blocked clients itself.
     public boolean isAnyObserverActive() {
-        return watches.isActive()
-                || notifications.isEnabled()
-                || tracking.hasTrackingClients()
-                || (hasRegisteredObservers && isRegisteredObserverActive());
+        return watchedKeys.isActive()
+                || keyspaceNotifications.isEnabled()
+                || clientCacheTracking.hasTrackingClients()
+                || (hasExtraObservers && isAnyExtraObserverActive());
     }
 
-    private boolean isRegisteredObserverActive() {
-        for (var observer : registeredObservers) {
+    private boolean isAnyExtraObserverActive() {
+        for (var observer : extraObservers) {
             if (observer.isActive()) {
                 return true;
             }
@@ -84,11 +84,11 @@ public final class ChangeNotifier {
 
     /// See [KeyspaceObserver#onWrite].
     public void onWrite(int database, Slice key, Event event) {
-        watches.onWrite(database, key, event);
+        watchedKeys.onWrite(database, key, event);
         trackingObserver.onWrite(database, key, event);
         notificationObserver.onWrite(database, key, event);
         blockedClientObserver.onWrite(database, key, event);
-        for (var observer : registeredObservers) {
+        for (var observer : extraObservers) {
             observer.onWrite(database, key, event);
         }
         recordChangedKey(database, key);
@@ -97,7 +97,7 @@ public final class ChangeNotifier {
     /// See [KeyspaceObserver#onEvent]. Of the built-in observers, only notifications use it.
     public void onEvent(int database, Slice key, Event event) {
         notificationObserver.onEvent(database, key, event);
-        for (var observer : registeredObservers) {
+        for (var observer : extraObservers) {
             observer.onEvent(database, key, event);
         }
     }
@@ -117,11 +117,11 @@ public final class ChangeNotifier {
         } else {
             counters.evictedKeys.increment();
         }
-        watches.beforeRemoval(database, key, cause);
+        watchedKeys.beforeRemoval(database, key, cause);
         trackingObserver.beforeRemoval(database, key, cause);
         notificationObserver.beforeRemoval(database, key, cause);
         blockedClientObserver.beforeRemoval(database, key, cause);
-        for (var observer : registeredObservers) {
+        for (var observer : extraObservers) {
             observer.beforeRemoval(database, key, cause);
             observer.keyRemoved(database, key);
         }
@@ -130,8 +130,8 @@ public final class ChangeNotifier {
     /// Counts and reports expired fields of a hash.
     ///
     /// @param removesKey whether these are its last fields
-    public void beforeFieldExpiry(int database, Slice key, int count, boolean removesKey) {
-        counters.expiredHashFields.add(count);
+    public void beforeFieldExpiry(int database, Slice key, int expiredFieldCount, boolean removesKey) {
+        counters.expiredHashFields.add(expiredFieldCount);
         for (var observer : allObservers) {
             observer.beforeFieldExpiry(database, key, removesKey);
         }
@@ -140,24 +140,24 @@ public final class ChangeNotifier {
 
     /// Notes a key for [#reportChangedKeys()]. Callers need it only for a change that has no event.
     public void recordChangedKey(int database, Slice key) {
-        if (hasRegisteredObservers && isRegisteredObserverActive()) {
-            changedKeys.add(database, key);
+        if (hasExtraObservers && isAnyExtraObserverActive()) {
+            unreportedChangedKeys.add(database, key);
         }
     }
 
     /// Reports the new state of the changed keys. Called after each command, while its slots are still locked.
     public void reportChangedKeys() {
-        if (hasRegisteredObservers && !changedKeys.isEmpty()) {
-            changedKeys.drain(this::reportKeyState);
+        if (hasExtraObservers && !unreportedChangedKeys.isEmpty()) {
+            unreportedChangedKeys.drain(this::reportKeyChangedOrRemoved);
         }
     }
 
-    private void reportKeyState(Slice key, int database) {
+    private void reportKeyChangedOrRemoved(Slice key, int database) {
         assert keyspace.locks().isLocked(key.slot()) : "a change is reported after its slot was unlocked";
         var access = observerAccess();
         access.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
         boolean exists = access.keys().exists(key);
-        for (var observer : registeredObservers) {
+        for (var observer : extraObservers) {
             if (exists) {
                 observer.keyChanged(database, key, access);
             } else {
@@ -179,7 +179,7 @@ public final class ChangeNotifier {
     /// Empties a database, or [Keyspace#ALL_DATABASES] of them, and reports it. The caller holds all locks.
     ///
     /// @param keyExists tests whether a key exists in a database, at the time of the command
-    public void flushDatabase(int database, BiPredicate<Integer, Slice> keyExists) {
+    public void flushDatabaseAndNotify(int database, BiPredicate<Integer, Slice> keyExists) {
         for (var observer : allObservers) {
             observer.beforeFlush(database, keyExists);
         }
@@ -191,14 +191,14 @@ public final class ChangeNotifier {
 
     /// Swaps two databases, and reports it. The caller holds all locks.
     ///
-    /// @param keyExists see [#flushDatabase]
-    public void swapDatabases(int one, int other, BiPredicate<Integer, Slice> keyExists) {
+    /// @param keyExists see [#flushDatabaseAndNotify]
+    public void swapDatabasesAndNotify(int firstDatabase, int secondDatabase, BiPredicate<Integer, Slice> keyExists) {
         for (var observer : allObservers) {
-            observer.beforeSwap(one, other, keyExists);
+            observer.beforeSwap(firstDatabase, secondDatabase, keyExists);
         }
-        keyspace.swapDatabasesLocked(one, other);
+        keyspace.swapDatabasesLocked(firstDatabase, secondDatabase);
         for (var observer : allObservers) {
-            observer.databasesSwapped(one, other);
+            observer.databasesSwapped(firstDatabase, secondDatabase);
         }
     }
 
@@ -208,8 +208,8 @@ public final class ChangeNotifier {
         }
     }
 
-    public Invalidator invalidator() {
-        return trackingObserver.invalidator();
+    public Invalidator cacheInvalidator() {
+        return trackingObserver.cacheInvalidator();
     }
 
     /// Frees its buffers, when no further change will be reported.

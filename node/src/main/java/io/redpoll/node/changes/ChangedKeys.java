@@ -12,23 +12,23 @@ import org.jspecify.annotations.Nullable;
 /// The names are copied to memory outside the heap, because they may be larger than the heap. Each has its database
 /// and its length in front, as two `int`s.
 final class ChangedKeys {
-    private static final int HEADER_BYTES = 2 * Integer.BYTES;
+    private static final int ENTRY_HEADER_BYTES = 2 * Integer.BYTES;
 
-    private final Slice nameSlice = new Slice();
+    private final Slice reusableKeySlice = new Slice();
 
     /// Null if there are no keys.
-    private @Nullable ByteBuf entries;
+    private @Nullable ByteBuf entryBuffer;
 
     private int lastEntryOffset;
 
     /// Adds a key, unless it is the same as the last one.
     void add(int database, Slice key) {
-        var buffer = entries;
+        var buffer = entryBuffer;
         if (buffer == null) {
             buffer = ByteBufAllocator.DEFAULT.directBuffer();
-            entries = buffer;
+            entryBuffer = buffer;
         } else if (buffer.getInt(lastEntryOffset) == database
-                && nameAt(buffer, lastEntryOffset).sameAs(key)) {
+                && keyAt(buffer, lastEntryOffset).sameAs(key)) {
             return;
         }
         lastEntryOffset = buffer.writerIndex();
@@ -38,30 +38,33 @@ final class ChangedKeys {
     }
 
     boolean isEmpty() {
-        return entries == null;
+        return entryBuffer == null;
     }
 
     /// Removes all keys, and passes each with its database to the action.
     void drain(ObjIntConsumer<Slice> action) {
-        var buffer = entries;
+        var buffer = entryBuffer;
         if (buffer == null) {
             return;
         }
-        entries = null;
+        entryBuffer = null;
         try {
-            for (int offset = 0; offset < buffer.writerIndex(); offset += HEADER_BYTES + lengthAt(buffer, offset)) {
-                action.accept(nameAt(buffer, offset), buffer.getInt(offset));
+            for (int offset = 0;
+                    offset < buffer.writerIndex();
+                    offset += ENTRY_HEADER_BYTES + keyLengthAt(buffer, offset)) {
+                action.accept(keyAt(buffer, offset), buffer.getInt(offset));
             }
         } finally {
             buffer.release();
         }
     }
 
-    private Slice nameAt(ByteBuf buffer, int offset) {
-        return nameSlice.point(buffer.memoryAddress() + offset + HEADER_BYTES, lengthAt(buffer, offset));
+    private Slice keyAt(ByteBuf buffer, int entryOffset) {
+        return reusableKeySlice.point(
+                buffer.memoryAddress() + entryOffset + ENTRY_HEADER_BYTES, keyLengthAt(buffer, entryOffset));
     }
 
-    private static int lengthAt(ByteBuf buffer, int offset) {
-        return buffer.getInt(offset + Integer.BYTES);
+    private static int keyLengthAt(ByteBuf buffer, int entryOffset) {
+        return buffer.getInt(entryOffset + Integer.BYTES);
     }
 }

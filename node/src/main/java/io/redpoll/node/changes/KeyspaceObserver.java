@@ -25,8 +25,9 @@ public interface KeyspaceObserver {
     /// Called after a command has created or changed a key, or after some fields of a hash have expired. In a
     /// transaction or script, it is called after each command. It may be called twice for one change.
     ///
-    /// @param reader reads the key's value during this call, even if it has expired. It must not be used to write
-    default void keyChanged(int database, Slice key, Access reader) {}
+    /// @param readAccess reads the key's value during this call, even if it has expired. It must not be used to
+    ///     write
+    default void keyChanged(int database, Slice key, Access readAccess) {}
 
     /// Called when a key was deleted or has moved, or when it is removed because it has expired or is evicted.
     default void keyRemoved(int database, Slice key) {}
@@ -34,9 +35,9 @@ public interface KeyspaceObserver {
     /// Called for each key after all data was loaded from a file or from a master, and after [#databaseEmptied] for
     /// the old data. All slots are locked meanwhile.
     ///
-    /// @param reader see [#keyChanged]
-    default void keyLoaded(int database, Slice key, Access reader) {
-        keyChanged(database, key, reader);
+    /// @param readAccess see [#keyChanged]
+    default void keyLoaded(int database, Slice key, Access readAccess) {
+        keyChanged(database, key, readAccess);
     }
 
     /// Called after all keys of a database were deleted.
@@ -45,7 +46,7 @@ public interface KeyspaceObserver {
     default void databaseEmptied(int database) {}
 
     /// Called after SWAPDB.
-    default void databasesSwapped(int one, int other) {}
+    default void databasesSwapped(int firstDatabase, int secondDatabase) {}
 
     /// Called after a full resynchronization or a rollback, without locks: what clients have read may be out of date.
     /// [#keyLoaded] has reported the new keys already. A reload of the same data does not count.
@@ -77,5 +78,5 @@ public interface KeyspaceObserver {
     /// Called before SWAPDB.
     ///
     /// @param keyExists tests whether a key exists in a database
-    default void beforeSwap(int one, int other, BiPredicate<Integer, Slice> keyExists) {}
+    default void beforeSwap(int firstDatabase, int secondDatabase, BiPredicate<Integer, Slice> keyExists) {}
 }

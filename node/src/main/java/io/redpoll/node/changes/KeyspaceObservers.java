@@ -16,26 +16,26 @@ public final class KeyspaceObservers {
     private final Keyspace keyspace;
     private final Counters counters;
     private final Watches watches = new Watches();
-    private final Tracking tracking;
+    private final Tracking clientCacheTracking;
     private final Notifications notifications;
     private final KeyspaceObserver blockedClientObserver;
-    private final List<KeyspaceObserver> registeredObservers;
+    private final List<KeyspaceObserver> extraObservers;
 
     /// @param keyspace the one that clients use. Another one is reported only when it replaces this one's content
     /// @param blockedClientObserver lets the event loops of blocked clients serve them
     public KeyspaceObservers(
             Keyspace keyspace,
             Counters counters,
-            Tracking tracking,
+            Tracking clientCacheTracking,
             Notifications notifications,
             KeyspaceObserver blockedClientObserver,
-            List<KeyspaceObserver> registeredObservers) {
+            List<KeyspaceObserver> extraObservers) {
         this.keyspace = keyspace;
         this.counters = counters;
-        this.tracking = tracking;
+        this.clientCacheTracking = clientCacheTracking;
         this.notifications = notifications;
         this.blockedClientObserver = blockedClientObserver;
-        this.registeredObservers = List.copyOf(registeredObservers);
+        this.extraObservers = List.copyOf(extraObservers);
         keyspace.setLoadListener(this::reportDataLoaded);
     }
 
@@ -56,13 +56,14 @@ public final class KeyspaceObservers {
     ///
     /// @param readyKeys collects the keys of these clients
     public ChangeNotifier newNotifier(KeyspaceObserver readyKeys) {
-        return new ChangeNotifier(keyspace, counters, watches, tracking, notifications, readyKeys, registeredObservers);
+        return new ChangeNotifier(
+                keyspace, counters, watches, clientCacheTracking, notifications, readyKeys, extraObservers);
     }
 
     /// Like [#newNotifier()], for the replay of a file. Registered observers get only its result, as loaded keys.
     public ChangeNotifier newNotifierForReplay() {
         return new ChangeNotifier(
-                keyspace, counters, watches, tracking, notifications, blockedClientObserver, List.of());
+                keyspace, counters, watches, clientCacheTracking, notifications, blockedClientObserver, List.of());
     }
 
     /// Reports a full resynchronization or a rollback: transactions that watch a key fail, clients' caches become
@@ -78,36 +79,39 @@ public final class KeyspaceObservers {
 
     /// Reports the whole content as new. All slots are locked.
     private void reportDataLoaded() {
-        for (var observer : registeredObservers) {
+        for (var observer : extraObservers) {
             observer.databaseEmptied(Keyspace.ALL_DATABASES);
             if (observer.isActive()) {
-                reportAllKeys(observer);
+                reportAllKeysAsLoaded(observer);
             }
         }
     }
 
-    private void reportAllKeys(KeyspaceObserver observer) {
-        var scanner = keyspace.openAccess();
-        var reader = keyspace.openAccess();
-        reader.setMarksKeysUsed(false);
+    private void reportAllKeysAsLoaded(KeyspaceObserver observer) {
+        var scanAccess = keyspace.openAccess();
+        var readAccess = keyspace.openAccess();
+        readAccess.setMarksKeysUsed(false);
         try {
             for (int database = 0; database < keyspace.databaseCount(); database++) {
                 if (keyspace.keyCount(database) > 0) {
-                    reportKeys(database, observer, scanner, reader);
+                    reportKeysAsLoaded(database, observer, scanAccess, readAccess);
                 }
             }
         } finally {
-            scanner.close();
-            reader.close();
+            scanAccess.close();
+            readAccess.close();
         }
     }
 
-    private static void reportKeys(int database, KeyspaceObserver observer, Access scanner, Access reader) {
-        scanner.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
-        reader.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
+    private static void reportKeysAsLoaded(
+            int database, KeyspaceObserver observer, Access scanAccess, Access readAccess) {
+        scanAccess.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
+        readAccess.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            scanner.keys()
-                    .visitKeysInSlot(slot, Integer.MAX_VALUE, (key, _) -> observer.keyLoaded(database, key, reader));
+            scanAccess
+                    .keys()
+                    .visitKeysInSlot(
+                            slot, Integer.MAX_VALUE, (key, _) -> observer.keyLoaded(database, key, readAccess));
         }
     }
 }

@@ -12,15 +12,15 @@ public final class NamedKey implements Comparable<NamedKey> {
     public final int db;
 
     /// Must not be modified.
-    public final byte[] name;
+    public final byte[] keyBytes;
 
-    private final int hash;
+    private final int cachedHashCode;
 
-    /// @param name the name of the key; the caller must not modify the array afterwards
-    public NamedKey(int db, byte[] name) {
+    /// @param keyBytes the name of the key; the caller must not modify the array afterwards
+    public NamedKey(int db, byte[] keyBytes) {
         this.db = db;
-        this.name = name;
-        this.hash = 31 * db + Arrays.hashCode(name);
+        this.keyBytes = keyBytes;
+        this.cachedHashCode = 31 * db + Arrays.hashCode(keyBytes);
     }
 
     public static NamedKey of(int db, Slice key) {
@@ -29,16 +29,16 @@ public final class NamedKey implements Comparable<NamedKey> {
 
     @Override
     public int compareTo(NamedKey other) {
-        return db != other.db ? Integer.compare(db, other.db) : Arrays.compare(name, other.name);
+        return db != other.db ? Integer.compare(db, other.db) : Arrays.compare(keyBytes, other.keyBytes);
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof NamedKey key && db == key.db && Arrays.equals(name, key.name);
+        return other instanceof NamedKey key && db == key.db && Arrays.equals(keyBytes, key.keyBytes);
     }
 
     @Override
     public int hashCode() {
-        return hash;
+        return cachedHashCode;
     }
 }

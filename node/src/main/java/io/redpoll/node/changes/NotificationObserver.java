@@ -8,13 +8,13 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Publishes keyspace notifications for the changes of one thread.
 final class NotificationObserver implements KeyspaceObserver {
-    private final Notifications notifications;
-    private final Notifier notifier;
+    private final Notifications keyspaceNotifications;
+    private final Notifier eventPublisher;
     private boolean isBlockingCommand;
 
-    NotificationObserver(Notifications notifications) {
-        this.notifications = notifications;
-        this.notifier = new Notifier(notifications);
+    NotificationObserver(Notifications keyspaceNotifications) {
+        this.keyspaceNotifications = keyspaceNotifications;
+        this.eventPublisher = new Notifier(keyspaceNotifications);
     }
 
     /// See [ChangeNotifier#setBlockingCommand(boolean)].
@@ -24,7 +24,7 @@ final class NotificationObserver implements KeyspaceObserver {
 
     @Override
     public boolean isActive() {
-        return notifications.isEnabled();
+        return keyspaceNotifications.isEnabled();
     }
 
     @Override
@@ -35,7 +35,7 @@ final class NotificationObserver implements KeyspaceObserver {
     @Override
     public void onEvent(int database, Slice key, Event event) {
         if (isActive()) {
-            notifier.publishEvent(database, key, event, /* isWorkAnnounced= */ !isBlockingCommand);
+            eventPublisher.publishEvent(database, key, event, /* isWorkAnnounced= */ !isBlockingCommand);
         }
     }
 
@@ -54,12 +54,12 @@ final class NotificationObserver implements KeyspaceObserver {
 
     private void publishRemoval(int database, Slice key, Event event) {
         if (isActive()) {
-            notifier.publishEvent(database, key, event, /* isWorkAnnounced= */ false);
+            eventPublisher.publishEvent(database, key, event, /* isWorkAnnounced= */ false);
         }
     }
 
     /// Frees its buffer.
     void release() {
-        notifier.release();
+        eventPublisher.release();
     }
 }

@@ -9,21 +9,21 @@ import java.util.function.BiPredicate;
 
 /// Invalidates the caches of clients (CLIENT TRACKING) for the changes of one thread.
 final class TrackingObserver implements KeyspaceObserver {
-    private final Tracking tracking;
-    private final Invalidator invalidator;
+    private final Tracking clientCacheTracking;
+    private final Invalidator cacheInvalidator;
 
-    TrackingObserver(Tracking tracking) {
-        this.tracking = tracking;
-        this.invalidator = new Invalidator(tracking);
+    TrackingObserver(Tracking clientCacheTracking) {
+        this.clientCacheTracking = clientCacheTracking;
+        this.cacheInvalidator = new Invalidator(clientCacheTracking);
     }
 
-    Invalidator invalidator() {
-        return invalidator;
+    Invalidator cacheInvalidator() {
+        return cacheInvalidator;
     }
 
     @Override
     public boolean isActive() {
-        return tracking.hasTrackingClients();
+        return clientCacheTracking.hasTrackingClients();
     }
 
     @Override
@@ -42,13 +42,13 @@ final class TrackingObserver implements KeyspaceObserver {
     }
 
     @Override
-    public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
+    public void beforeFlush(int database, BiPredicate<Integer, Slice> keyExists) {
         invalidateAll();
     }
 
     /// Unlike in Redis, everything that clients have cached becomes invalid.
     @Override
-    public void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {
+    public void beforeSwap(int firstDatabase, int secondDatabase, BiPredicate<Integer, Slice> keyExists) {
         invalidateAll();
     }
 
@@ -59,13 +59,13 @@ final class TrackingObserver implements KeyspaceObserver {
 
     private void invalidate(Slice key) {
         if (isActive()) {
-            invalidator.onKeyChanged(key);
+            cacheInvalidator.onKeyChanged(key);
         }
     }
 
     private void invalidateAll() {
         if (isActive()) {
-            invalidator.invalidateAll();
+            cacheInvalidator.invalidateAll();
         }
     }
 }

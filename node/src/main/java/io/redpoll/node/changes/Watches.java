@@ -31,13 +31,13 @@ import java.util.function.Predicate;
 /// changes cost nothing.
 public final class Watches implements KeyspaceObserver {
     /// The approximate heap memory of a watched key, without its name.
-    private static final int KEY_HEAP_BYTES = 400;
+    private static final int HEAP_BYTES_PER_WATCHED_KEY = 400;
 
     /// Linked, because walking a plain hash table takes as long as at its largest size.
-    private final Map<NamedKey, Set<Transaction>> transactionsOfKey = new LinkedHashMap<>();
+    private final Map<NamedKey, Set<Transaction>> watchersByKey = new LinkedHashMap<>();
 
-    private final Map<Transaction, List<NamedKey>> keysOfTransaction = new HashMap<>();
-    private final NativeBytes nameBytes = new NativeBytes();
+    private final Map<Transaction, List<NamedKey>> watchedKeysByTransaction = new HashMap<>();
+    private final NativeBytes offHeapKeyCopy = new NativeBytes();
     private volatile boolean hasWatchedKeys;
 
     Watches() {}
@@ -48,35 +48,35 @@ public final class Watches implements KeyspaceObserver {
     }
 
     private void updateHasWatchedKeys() {
-        hasWatchedKeys = !transactionsOfKey.isEmpty();
+        hasWatchedKeys = !watchersByKey.isEmpty();
     }
 
     /// Makes the transaction fail if the key changes. The key's slot is locked.
     ///
     /// @throws CommandException if the client would use too much memory
     public synchronized void watch(Transaction transaction, int db, Slice key) {
-        var watched = NamedKey.of(db, key);
-        var watching = transactionsOfKey.get(watched);
-        if (transaction.isWatchedKeyTouched() || (watching != null && watching.contains(transaction))) {
+        var watchedKey = NamedKey.of(db, key);
+        var watchers = watchersByKey.get(watchedKey);
+        if (transaction.isWatchedKeyTouched() || (watchers != null && watchers.contains(transaction))) {
             return;
         }
-        transaction.session().chargeHeap(heapBytes(watched));
-        transactionsOfKey
-                .computeIfAbsent(watched, none -> new ShrinkingSet<>(HashSet::new))
+        transaction.session().chargeHeap(heapBytes(watchedKey));
+        watchersByKey
+                .computeIfAbsent(watchedKey, none -> new ShrinkingSet<>(HashSet::new))
                 .add(transaction);
-        var keys = keysOfTransaction.computeIfAbsent(transaction, none -> new ArrayList<>());
-        keys.add(watched);
+        var keys = watchedKeysByTransaction.computeIfAbsent(transaction, none -> new ArrayList<>());
+        keys.add(watchedKey);
         transaction.setWatchedKeyCount(keys.size());
         updateHasWatchedKeys();
     }
 
     /// The name counts twice, because the map keeps the copy of the first watcher, which may have left.
-    private static long heapBytes(NamedKey watched) {
-        return KEY_HEAP_BYTES + 2L * watched.name.length;
+    private static long heapBytes(NamedKey watchedKey) {
+        return HEAP_BYTES_PER_WATCHED_KEY + 2L * watchedKey.keyBytes.length;
     }
 
     public synchronized void unwatch(Transaction transaction) {
-        var keys = keysOfTransaction.remove(transaction);
+        var keys = watchedKeysByTransaction.remove(transaction);
         transaction.setWatchedKeyCount(0);
         if (keys == null) {
             return;
@@ -90,16 +90,16 @@ public final class Watches implements KeyspaceObserver {
     }
 
     private void removeWatch(Transaction transaction, NamedKey key) {
-        var watching = transactionsOfKey.get(key);
-        if (watching != null && watching.remove(transaction) && watching.isEmpty()) {
-            transactionsOfKey.remove(key);
+        var watchers = watchersByKey.get(key);
+        if (watchers != null && watchers.remove(transaction) && watchers.isEmpty()) {
+            watchersByKey.remove(key);
             updateHasWatchedKeys();
         }
     }
 
     /// Number of keys that at least one client watches.
     public synchronized int watchedKeyCount() {
-        return transactionsOfKey.size();
+        return watchersByKey.size();
     }
 
     @Override
@@ -137,43 +137,43 @@ public final class Watches implements KeyspaceObserver {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return; // too long to be watched
         }
-        var changed = NamedKey.of(db, key);
-        var watching = transactionsOfKey.get(changed);
-        if (watching != null) {
-            for (var transaction : watching.stream().filter(isAffected).toList()) {
+        var changedKey = NamedKey.of(db, key);
+        var watchers = watchersByKey.get(changedKey);
+        if (watchers != null) {
+            for (var transaction : watchers.stream().filter(isAffected).toList()) {
                 transaction.markWatchedKeyTouched();
-                removeWatch(transaction, changed);
+                removeWatch(transaction, changedKey);
             }
         }
     }
 
     /// Whether a transaction watches a key for which the condition is true.
     public synchronized boolean anyWatchedKeyMatches(Transaction transaction, BiPredicate<Integer, Slice> condition) {
-        return keysOfTransaction.getOrDefault(transaction, List.of()).stream()
-                .anyMatch(watched -> condition.test(watched.db, nameBytes.copyOf(watched.name)));
+        return watchedKeysByTransaction.getOrDefault(transaction, List.of()).stream()
+                .anyMatch(watched -> condition.test(watched.db, offHeapKeyCopy.copyOf(watched.keyBytes)));
     }
 
     public synchronized void forEachWatchedSlot(Transaction transaction, IntConsumer action) {
-        for (var watched : keysOfTransaction.getOrDefault(transaction, List.of())) {
-            action.accept(nameBytes.copyOf(watched.name).slot());
+        for (var watchedKey : watchedKeysByTransaction.getOrDefault(transaction, List.of())) {
+            action.accept(offHeapKeyCopy.copyOf(watchedKey.keyBytes).slot());
         }
     }
 
     /// As in Redis, a watched key that does not exist does not count as changed.
     @Override
-    public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
+    public void beforeFlush(int database, BiPredicate<Integer, Slice> keyExists) {
         if (hasWatchedKeys) {
             markWatchersDirtyIf(
-                    (db, key) -> (database == Keyspace.ALL_DATABASES || db == database) && exists.test(db, key));
+                    (db, key) -> (database == Keyspace.ALL_DATABASES || db == database) && keyExists.test(db, key));
         }
     }
 
     /// As in Redis, a watched key that is in neither database does not count as changed.
     @Override
-    public void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {
+    public void beforeSwap(int firstDatabase, int secondDatabase, BiPredicate<Integer, Slice> keyExists) {
         if (hasWatchedKeys) {
-            markWatchersDirtyIf(
-                    (db, key) -> (db == one || db == other) && (exists.test(one, key) || exists.test(other, key)));
+            markWatchersDirtyIf((db, key) -> (db == firstDatabase || db == secondDatabase)
+                    && (keyExists.test(firstDatabase, key) || keyExists.test(secondDatabase, key)));
         }
     }
 
@@ -187,9 +187,9 @@ public final class Watches implements KeyspaceObserver {
     ///
     /// @param isChanged whether a key of a database will change
     private synchronized void markWatchersDirtyIf(BiPredicate<Integer, Slice> isChanged) {
-        transactionsOfKey.entrySet().removeIf(entry -> {
-            var watched = entry.getKey();
-            boolean isTouched = isChanged.test(watched.db, nameBytes.copyOf(watched.name));
+        watchersByKey.entrySet().removeIf(entry -> {
+            var watchedKey = entry.getKey();
+            boolean isTouched = isChanged.test(watchedKey.db, offHeapKeyCopy.copyOf(watchedKey.keyBytes));
             if (isTouched) {
                 entry.getValue().forEach(Transaction::markWatchedKeyTouched);
             }

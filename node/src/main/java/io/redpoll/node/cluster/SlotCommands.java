@@ -266,7 +266,7 @@ public final class SlotCommands implements Family {
     }
 
     private static void proposeAndReply(Call call, Supplier<ProposalReply> change) {
-        PendingOutcome.await(
+        PendingOutcome.startAndReplyWhenDone(
                 call,
                 () -> CompletableFuture.supplyAsync(() -> refusalReason(change.get()), Thread::startVirtualThread));
     }

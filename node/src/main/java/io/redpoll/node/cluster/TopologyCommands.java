@@ -208,12 +208,12 @@ public final class TopologyCommands implements Family {
     }
 
     private static void runSlotChange(Call call, int slotCount, Callable<@Nullable String> task) {
-        PendingOutcome.await(
+        PendingOutcome.startAndReplyWhenDone(
                 call, (long) HEAP_BYTES_PER_SLOT * slotCount, () -> runOnVirtualThread(task), RespWriter::ok);
     }
 
     private static void runInBackgroundAndReply(Call call, Callable<@Nullable String> task) {
-        PendingOutcome.await(call, () -> runOnVirtualThread(task));
+        PendingOutcome.startAndReplyWhenDone(call, () -> runOnVirtualThread(task));
     }
 
     /// Runs a task on a new thread, because the task waits for other processes.
@@ -291,7 +291,7 @@ public final class TopologyCommands implements Family {
         if (state.slotMap().node(id) == null) {
             throw CommandException.error("Unknown node " + id);
         }
-        PendingOutcome.await(
+        PendingOutcome.startAndReplyWhenDone(
                 call,
                 () -> handOverEmptyShard(id)
                         .thenCompose(refusal -> refusal != null
@@ -338,7 +338,8 @@ public final class TopologyCommands implements Family {
             throw CommandException.error("You should send CLUSTER FAILOVER to a replica");
         }
         boolean isForced = force;
-        PendingOutcome.await(call, () -> handOver(state.slotMap().ownNodeId(), HandOverGoal.TO_LEAD, isForced));
+        PendingOutcome.startAndReplyWhenDone(
+                call, () -> handOver(state.slotMap().ownNodeId(), HandOverGoal.TO_LEAD, isForced));
     }
 
     private CompletableFuture<@Nullable String> handOver(String nodeId, HandOverGoal goal, boolean force) {

@@ -8,22 +8,22 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param firstKeyIndex position among the call's arguments of the first key that is waited for
 /// @param lastKeyIndex position of the last such key; all arguments between them are keys
-/// @param valueType the type of value that is needed, one of [io.redpoll.node.store.Type]; the wait continues if the
-///     key gets another type
+/// @param awaitedTypeCode the type of value that is needed, one of [io.redpoll.node.store.Type]; the wait continues if
+///     the key gets another type
 /// @param timeoutMs when to reply with nil; 0 for no timeout
 /// @param failsOnKeyDeletion whether `retry` also runs, and throws an error, if one of the keys is deleted or gets
 ///     another type; otherwise the wait continues
 /// @param nextRetryDelayMs supplies the milliseconds until the command is retried even if no key has changed, 0 or
 ///     less to retry now; null to retry only after a change
-/// @param retry runs the command again, each time that one of the keys was changed and has the type
+/// @param retryAction runs the command again, each time that one of the keys was changed and has the type
 public record AwaitedKeys(
         int firstKeyIndex,
         int lastKeyIndex,
-        int valueType,
+        int awaitedTypeCode,
         long timeoutMs,
         boolean failsOnKeyDeletion,
         @Nullable LongSupplier nextRetryDelayMs,
-        Retry retry) {
+        Retry retryAction) {
     /// Tries a blocked command again, on one of its keys.
     @FunctionalInterface
     public interface Retry {
@@ -42,7 +42,7 @@ public record AwaitedKeys(
     }
 
     /// For a command that is retried only when one of its keys has changed and has the right type.
-    public AwaitedKeys(int firstKeyIndex, int lastKeyIndex, int valueType, long timeoutMs, Retry retry) {
-        this(firstKeyIndex, lastKeyIndex, valueType, timeoutMs, false, null, retry);
+    public AwaitedKeys(int firstKeyIndex, int lastKeyIndex, int awaitedTypeCode, long timeoutMs, Retry retryAction) {
+        this(firstKeyIndex, lastKeyIndex, awaitedTypeCode, timeoutMs, false, null, retryAction);
     }
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 /// Safe for any thread.
 public final class BackgroundWork {
     /// The approximate heap memory of a virtual thread, a call to another process and a closed session.
-    private static final int TASK_BYTES = 16 << 10;
+    private static final int HEAP_BYTES_PER_TASK = 16 << 10;
 
     private static final HeapAccount HEAP_ACCOUNT = HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
@@ -25,11 +25,11 @@ public final class BackgroundWork {
     ///
     /// @param dataBytes the heap memory of the data that the work keeps
     /// @throws CommandException if too much work is in progress
-    public static synchronized BackgroundWork admit(long dataBytes) {
+    public static synchronized BackgroundWork chargeHeapOrRefuse(long dataBytes) {
         if (HEAP_ACCOUNT.usedBytes() >= HEAP_ACCOUNT.bytesMax()) {
             throw CommandException.error("too many administrative commands are in progress, try again later");
         }
-        var work = new BackgroundWork(TASK_BYTES + dataBytes);
+        var work = new BackgroundWork(HEAP_BYTES_PER_TASK + dataBytes);
         HEAP_ACCOUNT.forceCharge(work.chargedBytes);
         return work;
     }
@@ -41,11 +41,11 @@ public final class BackgroundWork {
 
     /// Like [#release()], when the client's event loop runs the task that replies. The result is in the heap until
     /// then.
-    public void releaseOnReply(Connection client, Runnable reply) {
+    public void releaseAndReplyOnClientLoop(Connection client, Runnable writeReply) {
         try {
             client.execute(() -> {
                 release();
-                reply.run();
+                writeReply.run();
             });
         } catch (RejectedExecutionException shuttingDown) {
             release();

@@ -40,37 +40,37 @@ public final class Call implements Arguments, CommandMemory.Owner {
     private static final int ARGUMENT_OVERHEAD_BYTES = 64;
 
     /// The most work that a command may do on an event loop, in steps of about 100 ns.
-    public static final long EVENT_LOOP_WORK_MAX = 10_000;
+    public static final long EVENT_LOOP_WORK_STEPS_MAX = 10_000;
 
-    private static final int BYTES_COPIED_PER_STEP = 200;
+    private static final int BYTES_COPIED_PER_WORK_STEP = 200;
 
     /// A read whose reply grows beyond this size moves to a worker thread, even if it had estimated less work.
     private static final int EVENT_LOOP_REPLY_BYTES_MAX = 1 << 20;
 
     /// The maximum protocol overhead of one element in a reply.
-    private static final int ELEMENT_OVERHEAD_BYTES = 40;
+    private static final int REPLY_ELEMENT_OVERHEAD_BYTES = 40;
 
     /// The number of arguments whose slices are kept for reuse. Further arguments get a new slice at each use,
     /// because a call may have a million arguments, and each thread has several calls.
-    private static final int CACHED_SLICES_MAX = 1024;
+    private static final int REUSED_ARGUMENT_SLICES_MAX = 1024;
 
     /// Arguments from this index on share one bit: all are secret if one is.
-    private static final int SHARED_SECRET_BIT_INDEX = Long.SIZE - 1;
+    private static final int LAST_SECRET_BIT_INDEX = Long.SIZE - 1;
 
-    private final Options options = new Options(this);
+    private final Options optionParser = new Options(this);
     private final CommandMemory memory = new CommandMemory(this);
     private final KeyPositions keyPositions = new KeyPositions();
     private final DispatchControl control;
-    private final @Nullable Access access;
+    private final @Nullable Access keyspaceAccess;
     private final LongSupplier commandTimeMs;
     private final RespWriter journalRecord = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final RespWriter scratch = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final RespWriter scratchBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice scratchSlice = new Slice();
-    private Slice[] arguments = new Slice[16];
+    private Slice[] argumentSlices = new Slice[16];
     private int argumentCount;
 
     /// The request that contains the arguments; null if they are [given][#explicitArguments].
-    private @Nullable Requests requests;
+    private @Nullable Requests requestBatch;
 
     private int requestIndex;
     private Slice[] explicitArguments = {};
@@ -83,12 +83,12 @@ public final class Call implements Arguments, CommandMemory.Owner {
     private long secretArgumentBits;
 
     /// When the reply buffer exceeds this size, [#reply()] checks the client's limits.
-    private long replyOffloadThreshold;
+    private long replyBytesBeforeOffload;
 
     /// @param session the initial session; replaced at each [#resetForRequest]
     /// @param command the initial command; replaced at each [#resetForRequest]
-    public Call(DispatchControl control, Access access, Session session, Command command) {
-        this(control, access, access::nowMs, session, command);
+    public Call(DispatchControl control, Access keyspaceAccess, Session session, Command command) {
+        this(control, keyspaceAccess, keyspaceAccess::nowMs, session, command);
     }
 
     /// For a process without data, such as a sentinel. A command that uses data there is a bug.
@@ -98,21 +98,21 @@ public final class Call implements Arguments, CommandMemory.Owner {
         this(control, null, commandTimeMs, session, command);
     }
 
-    /// @param access null for a process that holds no data
+    /// @param keyspaceAccess null for a process that holds no data
     /// @param commandTimeMs the time of the command in progress, in milliseconds since 1970
     public Call(
             DispatchControl control,
-            @Nullable Access access,
+            @Nullable Access keyspaceAccess,
             LongSupplier commandTimeMs,
             Session session,
             Command command) {
         this.control = control;
-        this.access = access;
+        this.keyspaceAccess = keyspaceAccess;
         this.commandTimeMs = commandTimeMs;
         this.session = session;
         this.command = command;
-        for (int i = 0; i < arguments.length; i++) {
-            arguments[i] = new Slice();
+        for (int i = 0; i < argumentSlices.length; i++) {
+            argumentSlices[i] = new Slice();
         }
     }
 
@@ -121,20 +121,21 @@ public final class Call implements Arguments, CommandMemory.Owner {
         session = newSession;
         command = newCommand;
         argumentCount = requests.argumentCount(requestIndex);
-        if (argumentCount > arguments.length) {
+        if (argumentCount > argumentSlices.length) {
             growArgumentSlices();
         }
-        this.requests = requests;
+        this.requestBatch = requests;
         this.requestIndex = requestIndex;
-        int slices = Math.min(argumentCount, arguments.length);
-        for (int i = 0; i < slices; i++) {
-            arguments[i].point(requests.argumentAddress(requestIndex, i), requests.argumentLength(requestIndex, i));
+        int sliceCount = Math.min(argumentCount, argumentSlices.length);
+        for (int i = 0; i < sliceCount; i++) {
+            argumentSlices[i].point(
+                    requests.argumentAddress(requestIndex, i), requests.argumentLength(requestIndex, i));
         }
         clearJournalRecord();
         skipsJournal = false;
         isJournalRecordComplete = false;
         secretArgumentBits = 0;
-        replyOffloadThreshold = newSession.reply().size() + (long) EVENT_LOOP_REPLY_BYTES_MAX;
+        replyBytesBeforeOffload = newSession.reply().size() + (long) EVENT_LOOP_REPLY_BYTES_MAX;
     }
 
     /// Reuses this call for arguments that do not come from a client's request.
@@ -142,45 +143,46 @@ public final class Call implements Arguments, CommandMemory.Owner {
         session = newSession;
         command = newCommand;
         argumentCount = givenCount;
-        if (argumentCount > arguments.length) {
+        if (argumentCount > argumentSlices.length) {
             growArgumentSlices();
         }
-        this.requests = null;
+        this.requestBatch = null;
         this.explicitArguments = givenArguments;
-        int slices = Math.min(argumentCount, arguments.length);
-        for (int i = 0; i < slices; i++) {
-            arguments[i].point(givenArguments[i]);
+        int sliceCount = Math.min(argumentCount, argumentSlices.length);
+        for (int i = 0; i < sliceCount; i++) {
+            argumentSlices[i].point(givenArguments[i]);
         }
         clearJournalRecord();
         skipsJournal = false;
         isJournalRecordComplete = false;
         secretArgumentBits = 0;
-        replyOffloadThreshold = newSession.reply().size() + (long) EVENT_LOOP_REPLY_BYTES_MAX;
+        replyBytesBeforeOffload = newSession.reply().size() + (long) EVENT_LOOP_REPLY_BYTES_MAX;
     }
 
     private void growArgumentSlices() {
-        int old = arguments.length;
-        arguments = Arrays.copyOf(arguments, Math.min(Math.max(argumentCount, old * 2), CACHED_SLICES_MAX));
-        for (int i = old; i < arguments.length; i++) {
-            arguments[i] = new Slice();
+        int oldCapacity = argumentSlices.length;
+        argumentSlices = Arrays.copyOf(
+                argumentSlices, Math.min(Math.max(argumentCount, oldCapacity * 2), REUSED_ARGUMENT_SLICES_MAX));
+        for (int i = oldCapacity; i < argumentSlices.length; i++) {
+            argumentSlices[i] = new Slice();
         }
     }
 
     /// Hides an argument from MONITOR and the slow log.
-    public void markSecret(int index) {
-        secretArgumentBits |= 1L << Math.min(index, SHARED_SECRET_BIT_INDEX);
+    public void markSecret(int argumentIndex) {
+        secretArgumentBits |= 1L << Math.min(argumentIndex, LAST_SECRET_BIT_INDEX);
     }
 
-    /// Like [#markSecret(int)], for all arguments from `index` on.
-    public void markSecretFrom(int index) {
-        for (int i = index; i < Math.min(argumentCount, SHARED_SECRET_BIT_INDEX + 1); i++) {
+    /// Like [#markSecret(int)], for all arguments from `argumentIndex` on.
+    public void markSecretFrom(int argumentIndex) {
+        for (int i = argumentIndex; i < Math.min(argumentCount, LAST_SECRET_BIT_INDEX + 1); i++) {
             markSecret(i);
         }
     }
 
     /// Whether [#markSecret(int)] was called for the argument.
-    public boolean isSecret(int index) {
-        return (secretArgumentBits & 1L << Math.min(index, SHARED_SECRET_BIT_INDEX)) != 0;
+    public boolean isSecret(int argumentIndex) {
+        return (secretArgumentBits & 1L << Math.min(argumentIndex, LAST_SECRET_BIT_INDEX)) != 0;
     }
 
     @Override
@@ -190,7 +192,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     @Override
     public Slice at(int index) {
-        return index < arguments.length ? arguments[index] : uncachedArgument(index);
+        return index < argumentSlices.length ? argumentSlices[index] : uncachedArgument(index);
     }
 
     /// Parses the number of a hash slot.
@@ -202,22 +204,22 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     private Slice uncachedArgument(int index) {
-        var from = requests;
-        return from == null
+        var batch = requestBatch;
+        return batch == null
                 ? explicitArguments[index]
                 : new Slice()
-                        .point(from.argumentAddress(requestIndex, index), from.argumentLength(requestIndex, index));
+                        .point(batch.argumentAddress(requestIndex, index), batch.argumentLength(requestIndex, index));
     }
 
     /// Returns the request in RESP, so that another thread can run it. A large request is not copied if possible.
     ///
     /// @return a buffer that the caller must release
-    public ByteBuf takeRequest() {
-        if (requests != null && !requests.isInline(requestIndex)) {
-            var kept = session.connection()
-                    .retainRequest(requests.startAddress(requestIndex), requests.endAddress(requestIndex));
-            if (kept != null) {
-                return kept;
+    public ByteBuf retainOrCopyRequest() {
+        if (requestBatch != null && !requestBatch.isInline(requestIndex)) {
+            var retainedRequest = session.connection()
+                    .retainRequest(requestBatch.startAddress(requestIndex), requestBatch.endAddress(requestIndex));
+            if (retainedRequest != null) {
+                return retainedRequest;
             }
         }
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
@@ -231,11 +233,12 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Checks that the arguments from an index on are small enough to be copied to the heap, which is small. Call it
     /// before copying an unbounded number of arguments.
     ///
-    /// @param from the index of the first argument to be copied
+    /// @param firstArgumentIndex the index of the first argument to be copied
     /// @return the approximate number of heap bytes that the copies will take
     /// @throws CommandException if the arguments are too large
-    public long requireArgumentsFitHeap(int from) {
-        long bytes = (long) ARGUMENT_OVERHEAD_BYTES * (argumentCount - from) + argumentBytesFrom(from);
+    public long requireArgumentsFitHeap(int firstArgumentIndex) {
+        long bytes = (long) ARGUMENT_OVERHEAD_BYTES * (argumentCount - firstArgumentIndex)
+                + argumentBytesFrom(firstArgumentIndex);
         if (bytes > HEAP_ARGUMENTS_BYTES_MAX) {
             throw CommandException.ARGUMENTS_TOO_LONG_IN_TOTAL;
         }
@@ -244,9 +247,9 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// The total length of the arguments from an index on.
-    public long argumentBytesFrom(int from) {
+    public long argumentBytesFrom(int firstArgumentIndex) {
         long bytes = 0;
-        for (int i = from; i < argumentCount; i++) {
+        for (int i = firstArgumentIndex; i < argumentCount; i++) {
             bytes += at(i).length();
         }
         return bytes;
@@ -269,10 +272,10 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Called before the command uses a database that it names.
     ///
-    /// @param number in the range of `databases`
+    /// @param database in the range of `databases`
     /// @throws CommandException if clients have used as many databases as the memory limit allows
-    public void useDatabase(int number) {
-        if (!isReplicatedOrReplayed() && !dataAccess().tryUseDatabase(number)) {
+    public void requireRoomForDatabase(int database) {
+        if (!isReplicatedOrReplayed() && !dataAccess().tryUseDatabase(database)) {
             throw CommandException.TOO_MANY_DATABASES;
         }
     }
@@ -302,14 +305,14 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     public RespWriter reply() {
         var reply = session.reply();
-        if (reply.size() > replyOffloadThreshold) {
-            offloadLargeReply();
+        if (reply.size() > replyBytesBeforeOffload) {
+            offloadIfReadCommand();
         }
         return reply;
     }
 
-    private void offloadLargeReply() {
-        replyOffloadThreshold = Long.MAX_VALUE;
+    private void offloadIfReadCommand() {
+        replyBytesBeforeOffload = Long.MAX_VALUE;
         if (command.isRead && command.mayMoveToWorker()) {
             expectWork(Long.MAX_VALUE);
         }
@@ -318,11 +321,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// The whole keyspace, for code shared with callers that are not commands.
     @Override
     public Access dataAccess() {
-        var available = access;
-        if (available == null) {
+        var openAccess = keyspaceAccess;
+        if (openAccess == null) {
             throw new IllegalStateException(command.name + " needs data, and this server has none");
         }
-        return available;
+        return openAccess;
     }
 
     public Strings strings() {
@@ -346,7 +349,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// See [Access#secondSetsView()].
-    public Sets otherSets() {
+    public Sets secondSetsView() {
         return dataAccess().secondSetsView();
     }
 
@@ -377,7 +380,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// The current time in milliseconds since 1970, for computing expiry times. Unlike [#nowMs()], this is the real
     /// time even in commands that run with expiry switched off.
-    public long clockMs() {
+    public long nowOrWallClockMs() {
         return nowMs() == Access.BEFORE_ANY_EXPIRY ? dataAccess().wallClockMs() : nowMs();
     }
 
@@ -393,9 +396,9 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Blocks the session until one of the awaited keys has a value; replies with nil if the command may not wait.
-    public void awaitKeysOrReplyNil(AwaitedKeys awaited) {
+    public void awaitKeysOrReplyNil(AwaitedKeys awaitedKeys) {
         if (mayAwaitKeys()) {
-            control.blockOnKeys(this, awaited);
+            control.blockOnKeys(this, awaitedKeys);
         } else {
             reply().nilArray();
         }
@@ -404,7 +407,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Whether the command may move to another thread. A client's command may, unless it is part of a transaction or a
     /// script, or has moved already.
     public boolean mayMoveToWorker() {
-        return !session.isInMulti() && session.mayOffload();
+        return !session.isInMulti() && session.mayOffloadToWorker();
     }
 
     /// Declares how much work the command will do; call it before changing anything. If the work is too much for an
@@ -413,7 +416,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     ///
     /// @param steps an estimate in units of 100 ns, roughly the number of elements that are read or returned
     public void expectWork(long steps) {
-        if (steps > EVENT_LOOP_WORK_MAX && steps > control.eventLoopWorkMax()) {
+        if (steps > EVENT_LOOP_WORK_STEPS_MAX && steps > control.eventLoopWorkStepsMax()) {
             if (mayMoveToWorker()) {
                 throw OffloadException.INSTANCE;
             }
@@ -424,7 +427,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Like [#expectWork(long)], for bytes that are copied or filled.
     public void expectBytesCopied(long bytes) {
         if (bytes > EVENT_LOOP_REPLY_BYTES_MAX) {
-            expectWork(bytes / BYTES_COPIED_PER_STEP);
+            expectWork(bytes / BYTES_COPIED_PER_WORK_STEP);
         }
     }
 
@@ -436,7 +439,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     public void expectReplySize(long bytes, long elements) {
         if (bytes > EVENT_LOOP_REPLY_BYTES_MAX) {
             expectBytesCopied(bytes);
-            session.replyLimit().reserve(bytes + elements * ELEMENT_OVERHEAD_BYTES);
+            session.replyLimit().reserve(bytes + elements * REPLY_ELEMENT_OVERHEAD_BYTES);
             memory.reserveOffHeap(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
         }
     }
@@ -445,10 +448,10 @@ public final class Call implements Arguments, CommandMemory.Owner {
     ///
     /// @param bytesPerStep how many of the value's bytes take 100 ns
     public void expectWorkOnValue(Slice key, int bytesPerStep) {
-        long extent = keys().estimateReadWork(key);
-        expectWork(extent);
-        if (extent > 0 && (session.isScriptSession() || mayMoveToWorker())) {
-            expectWork(keys().memoryUsageBytes(key, EVENT_LOOP_WORK_MAX)
+        long readWorkSteps = keys().estimateReadWork(key);
+        expectWork(readWorkSteps);
+        if (readWorkSteps > 0 && (session.isScriptSession() || mayMoveToWorker())) {
+            expectWork(keys().memoryUsageBytes(key, EVENT_LOOP_WORK_STEPS_MAX)
                     / bytesPerStep); // exact, because there are few elements
         }
     }
@@ -497,10 +500,10 @@ public final class Call implements Arguments, CommandMemory.Owner {
         if (journalledCommandCount == 0) {
             return;
         }
-        long start = journalRecord.address() + lastJournalledCommandOffset;
+        long commandAddress = journalRecord.address() + lastJournalledCommandOffset;
         if (new RespReader(RespLimits.INTERNAL)
-                        .read(start, journalRecord.address() + journalRecord.size(), new Requests(), 1)
-                == start) {
+                        .read(commandAddress, journalRecord.address() + journalRecord.size(), new Requests(), 1)
+                == commandAddress) {
             journalRecord.truncate(lastJournalledCommandOffset);
             journalledCommandCount--;
         }
@@ -564,51 +567,51 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Like [#scratch(String)], for any bytes.
     public Slice toScratchSlice(byte[] bytes) {
-        scratch.clear();
-        scratch.rawBytes(bytes);
-        return scratchSlice.point(scratch.address(), scratch.size());
+        scratchBuffer.clear();
+        scratchBuffer.rawBytes(bytes);
+        return scratchSlice.point(scratchBuffer.address(), scratchBuffer.size());
     }
 
-    /// The options from the argument at `index` on.
-    public Options optionsFrom(int index) {
-        return options.startAt(index);
+    /// The options from the argument at `argumentIndex` on.
+    public Options optionsFrom(int argumentIndex) {
+        return optionParser.startAt(argumentIndex);
     }
 
-    /// The argument at `index` as a number.
+    /// The argument at `argumentIndex` as a number.
     ///
     /// @throws CommandException `NOT_AN_INTEGER`
-    public long longAt(int index) {
-        var argument = at(index);
+    public long longAt(int argumentIndex) {
+        var argument = at(argumentIndex);
         if (!argument.isLong()) {
             throw CommandException.NOT_AN_INTEGER;
         }
         return argument.toLong();
     }
 
-    /// The argument at `index` as a timeout in milliseconds; 0 for none.
+    /// The argument at `argumentIndex` as a timeout in milliseconds; 0 for none.
     ///
     /// @throws CommandException if it is not a number, negative or too large
-    public long timeoutMsAt(int index) {
-        var argument = at(index);
+    public long timeoutMsAt(int argumentIndex) {
+        var argument = at(argumentIndex);
         if (!argument.isLong()) {
             throw CommandException.TIMEOUT_NOT_AN_INTEGER;
         }
-        long ms = argument.toLong();
-        if (ms < 0) {
+        long timeoutMs = argument.toLong();
+        if (timeoutMs < 0) {
             throw CommandException.NEGATIVE_TIMEOUT;
         }
-        if (ms > Long.MAX_VALUE - clockMs()) {
+        if (timeoutMs > Long.MAX_VALUE - nowOrWallClockMs()) {
             throw CommandException.TIMEOUT_OUT_OF_RANGE;
         }
-        return ms;
+        return timeoutMs;
     }
 
     /// Like [#longAt(int)], for numbers of 32 bits.
     ///
     /// @throws CommandException `NOT_AN_INTEGER`, or `OUT_OF_INT32_RANGE` for an integer that does not fit into
     ///     32 bits
-    public int intAt(int index) {
-        long value = longAt(index);
+    public int intAt(int argumentIndex) {
+        long value = longAt(argumentIndex);
         if (value != (int) value) {
             throw CommandException.OUT_OF_INT32_RANGE;
         }
@@ -618,6 +621,6 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Frees the buffers of this object, when no further command will use it.
     public void release() {
         journalRecord.release();
-        scratch.release();
+        scratchBuffer.release();
     }
 }

@@ -34,16 +34,17 @@ public final class Command implements QueuedCommand {
     public final int arity;
 
     /// Position of the first key, 0 if the command has none or if the position depends on the arguments.
-    public final int firstKey;
+    public final int firstKeyIndex;
 
-    /// Position of the last key; negative counts from the end, −1 being the last argument. Equal to [#firstKey] if
-    /// there is exactly one.
-    public final int lastKey;
+    /// Position of the last key; negative counts from the end, −1 being the last argument. Equal to
+    /// [#firstKeyIndex] if there is exactly one.
+    public final int lastKeyIndex;
 
     /// Distance from key to key; 0 if there is no first key.
     public final int keyStep;
 
-    /// Whether there are keys that [#firstKey], [#lastKey] and [#keyStep] do not describe; [#findKeys] finds all.
+    /// Whether there are keys that [#firstKeyIndex], [#lastKeyIndex] and [#keyStep] do not describe; [#findKeys]
+    /// finds all.
     public final boolean hasMovableKeys;
 
     /// Whether it reads keys and changes nothing: a replica may answer it.
@@ -57,7 +58,7 @@ public final class Command implements QueuedCommand {
     public final boolean mayAddData;
 
     /// Whether it is a write other than deleting whole keys. Even a value that shrinks moves to a new block.
-    public final boolean mayAllocate;
+    public final boolean mayAllocateMemory;
 
     /// Whether it uses keys that are not among its arguments.
     public final boolean usesUndeclaredKeys;
@@ -72,24 +73,24 @@ public final class Command implements QueuedCommand {
     private Group group = Group.GENERIC;
     private @Nullable NameTable<Command> subcommandsByName;
     private List<Command> subcommandList = List.of();
-    private @Nullable Command container;
+    private @Nullable Command parentCommand;
     private boolean isRenamed;
     private boolean replyDependsOnData;
 
     Command(Declaration declaration, Handler handler) {
         this.declaration = declaration;
         this.handler = handler;
-        this.name = declaration.syntax.name();
+        this.name = declaration.syntax.commandName();
         this.arity = declaration.arity();
         this.keyLayout = declaration.keyLayout();
-        this.firstKey = keyLayout.firstKey();
-        this.lastKey = keyLayout.lastKey();
+        this.firstKeyIndex = keyLayout.firstKeyIndex();
+        this.lastKeyIndex = keyLayout.lastKeyIndex();
         this.keyStep = keyLayout.keyStep();
         this.hasMovableKeys = keyLayout.hasMovableKeys();
         this.isRead = declaration.isRead;
         this.isWrite = declaration.isWrite;
         this.mayAddData = isWrite && declaration.keyAccesses().stream().anyMatch(KeyAccess::addsData);
-        this.mayAllocate =
+        this.mayAllocateMemory =
                 isWrite && !keyLayout.specs().isEmpty() && !keyAccesses().contains(KeyAccess.REMOVES);
         this.usesUndeclaredKeys = declaration.usesUndeclaredKeys;
         this.keyFinder = new KeyFinder(keyLayout.specs(), declaration.keyAccesses());
@@ -149,9 +150,9 @@ public final class Command implements QueuedCommand {
         return declaration.keyAccesses().stream().anyMatch(access -> access != KeyAccess.NAMES);
     }
 
-    /// Whether each call has exactly one key, at [#firstKey].
+    /// Whether each call has exactly one key, at [#firstKeyIndex].
     public boolean hasOneKey() {
-        return firstKey > 0 && lastKey == firstKey && !hasMovableKeys;
+        return firstKeyIndex > 0 && lastKeyIndex == firstKeyIndex && !hasMovableKeys;
     }
 
     /// Whether a worker thread can run the whole command. Commands that concern the connection stay on its event loop,
@@ -176,7 +177,7 @@ public final class Command implements QueuedCommand {
     }
 
     @Override
-    public boolean isBoundToConnection() {
+    public boolean needsClientConnection() {
         return has(Flag.NOSCRIPT) && !isRead && !isWrite && group != Group.SCRIPTING;
     }
 
@@ -196,7 +197,7 @@ public final class Command implements QueuedCommand {
     ///     throws its error
     /// @throws OffloadException if the call must run on another thread
     public Handler prepareBeforeLocking(Call call) {
-        var preparation = declaration.prepareBeforeLocking;
+        var preparation = declaration.preparationBeforeLocking;
         if (preparation == null) {
             return handler;
         }
@@ -211,13 +212,13 @@ public final class Command implements QueuedCommand {
         }
     }
 
-    /// Clears `into` and adds the position of each key of a call whose arity is right.
+    /// Clears `keyPositions` and adds the position of each key of a call whose arity is right.
     ///
     /// @return false, and no positions, if the call has fewer keys than it says; its handler replies with the error
-    public boolean findKeys(Arguments call, KeyPositions into) {
-        into.clear();
+    public boolean findKeys(Arguments call, KeyPositions keyPositions) {
+        keyPositions.clear();
         var finder = declaration.customKeyFinder;
-        return finder != null ? finder.find(call, into) : keyFinder.find(call, into);
+        return finder != null ? finder.find(call, keyPositions) : keyFinder.find(call, keyPositions);
     }
 
     public boolean hasSubcommands() {
@@ -230,8 +231,8 @@ public final class Command implements QueuedCommand {
     }
 
     /// The command that holds this one, if this is a subcommand.
-    public @Nullable Command container() {
-        return container;
+    public @Nullable Command parentCommand() {
+        return parentCommand;
     }
 
     /// Whether clients call it, or its container, by another name than the declared one.
@@ -246,8 +247,8 @@ public final class Command implements QueuedCommand {
 
     /// The command's name in the journal: its declared name, or for a subcommand the name of its container.
     public String originalName() {
-        var outer = container;
-        return outer == null ? name : outer.name;
+        var parent = parentCommand;
+        return parent == null ? name : parent.name;
     }
 
     /// The subcommands in the order of their names.
@@ -262,7 +263,7 @@ public final class Command implements QueuedCommand {
     }
 
     /// The name within the container: `get` of `config|get`.
-    public String simpleName() {
+    public String nameWithoutContainer() {
         return name.substring(name.indexOf('|') + 1);
     }
 
@@ -276,28 +277,28 @@ public final class Command implements QueuedCommand {
 
     /// The ACL categories, by Redis's rules (setImplicitACLCategories in server.c) and the declaration.
     public Set<Category> categories() {
-        var found = EnumSet.copyOf(declaration.categories);
-        if (group.category != null && !declaration.isContainer) {
-            found.add(group.category);
+        var categories = EnumSet.copyOf(declaration.extraAclCategories);
+        if (group.impliedAclCategory != null && !declaration.isContainer) {
+            categories.add(group.impliedAclCategory);
         }
         if (isWrite) {
-            found.add(Category.WRITE);
+            categories.add(Category.WRITE);
         }
         if (isRead && group != Group.SCRIPTING) {
-            found.add(Category.READ);
+            categories.add(Category.READ);
         }
         if (has(Flag.ADMIN)) {
-            found.add(Category.ADMIN);
-            found.add(Category.DANGEROUS);
+            categories.add(Category.ADMIN);
+            categories.add(Category.DANGEROUS);
         }
         if (has(Flag.PUBSUB)) {
-            found.add(Category.PUBSUB);
+            categories.add(Category.PUBSUB);
         }
         if (has(Flag.BLOCKING)) {
-            found.add(Category.BLOCKING);
+            categories.add(Category.BLOCKING);
         }
-        found.add(has(Flag.FAST) ? Category.FAST : Category.SLOW);
-        return found;
+        categories.add(has(Flag.FAST) ? Category.FAST : Category.SLOW);
+        return categories;
     }
 
     public Syntax syntax() {
@@ -310,8 +311,8 @@ public final class Command implements QueuedCommand {
     }
 
     /// The version of Redis that introduced the command.
-    public String since() {
-        return declaration.since;
+    public String sinceVersion() {
+        return declaration.sinceVersion;
     }
 
     /// The time complexity, in words or in big O notation.
@@ -320,8 +321,8 @@ public final class Command implements QueuedCommand {
     }
 
     /// Its tips for clients, as COMMAND INFO shows them.
-    public List<String> tips() {
-        return declaration.tips;
+    public List<String> clientTips() {
+        return declaration.clientTips;
     }
 
     List<KeySpec> keySpecs() {
@@ -341,8 +342,8 @@ public final class Command implements QueuedCommand {
 
     void setSubcommands(List<Command> children) {
         this.subcommandList = List.copyOf(children);
-        this.subcommandsByName = new NameTable<>(children, Command::simpleName);
-        children.forEach(child -> child.container = this);
+        this.subcommandsByName = new NameTable<>(children, Command::nameWithoutContainer);
+        children.forEach(child -> child.parentCommand = this);
     }
 
     @Override

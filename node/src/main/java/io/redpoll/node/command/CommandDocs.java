@@ -22,7 +22,7 @@ public final class CommandDocs {
         reply.bulk(command.name);
         reply.map(4 + (arguments.isEmpty() ? 0 : 1) + (subcommands.isEmpty() ? 0 : 1));
         writeTextField("summary", command.summary(), reply);
-        writeTextField("since", command.since(), reply);
+        writeTextField("since", command.sinceVersion(), reply);
         writeTextField("group", command.group().protocolName(), reply);
         writeTextField("complexity", command.complexity(), reply);
         if (!subcommands.isEmpty()) {
@@ -47,17 +47,17 @@ public final class CommandDocs {
     }
 
     private void writeArgument(Argument argument) {
-        boolean isKnownKey = argument.type() == ArgumentType.KEY && nextKeySpecIndex < keySpecCount;
-        var token = argument.token();
+        boolean hasKeySpec = argument.type() == ArgumentType.KEY && nextKeySpecIndex < keySpecCount;
+        var token = argument.keyword();
         var flags = flagNames(argument);
         reply.map(2
-                + (isKnownKey ? 1 : 0)
+                + (hasKeySpec ? 1 : 0)
                 + (token == null ? 0 : 1)
                 + (flags.isEmpty() ? 0 : 1)
-                + (argument.parts().isEmpty() ? 0 : 1));
+                + (argument.nestedArguments().isEmpty() ? 0 : 1));
         writeTextField("name", argument.name(), reply);
         writeTextField("type", argument.type().protocolName(), reply);
-        if (isKnownKey) {
+        if (hasKeySpec) {
             reply.bulk("key_spec_index");
             reply.integer(nextKeySpecIndex++);
         }
@@ -69,9 +69,9 @@ public final class CommandDocs {
             reply.set(flags.size());
             flags.forEach(reply::simple);
         }
-        if (!argument.parts().isEmpty()) {
+        if (!argument.nestedArguments().isEmpty()) {
             reply.bulk("arguments");
-            writeArguments(argument.parts());
+            writeArguments(argument.nestedArguments());
         }
     }
 
@@ -83,7 +83,7 @@ public final class CommandDocs {
         if (argument.isMultiple()) {
             flags.add("multiple");
         }
-        if (argument.repeatsToken()) {
+        if (argument.repeatsKeyword()) {
             flags.add("multiple_token");
         }
         return flags;

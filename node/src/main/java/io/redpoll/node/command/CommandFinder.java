@@ -9,39 +9,45 @@ import io.redpoll.proto.resp.Requests;
 /// [has subcommands][Command#hasSubcommands()] is never run itself. It is [Command#UNKNOWN] if there is no such
 /// command.
 public final class CommandFinder {
-    private final CommandTable table;
-    private final boolean isReplay;
-    private final Slice nameSlice = new Slice();
+    private final CommandTable commandTable;
+    private final boolean usesOriginalNames;
+    private final Slice reusableNameSlice = new Slice();
 
-    /// @param isReplay whether requests come from the journal, which keeps the declared names of renamed commands
-    public CommandFinder(CommandTable table, boolean isReplay) {
-        this.table = table;
-        this.isReplay = isReplay;
+    /// @param usesOriginalNames whether requests come from the journal, which keeps the declared names of renamed
+    ///     commands
+    public CommandFinder(CommandTable commandTable, boolean usesOriginalNames) {
+        this.commandTable = commandTable;
+        this.usesOriginalNames = usesOriginalNames;
     }
 
-    public Command find(Requests requests, int request) {
-        var command = find(nameSlice.point(requests.argumentAddress(request, 0), requests.argumentLength(request, 0)));
-        if (!command.hasSubcommands() || requests.argumentCount(request) < 2) {
+    public Command find(Requests requests, int requestIndex) {
+        var command = find(reusableNameSlice.point(
+                requests.argumentAddress(requestIndex, 0), requests.argumentLength(requestIndex, 0)));
+        if (!command.hasSubcommands() || requests.argumentCount(requestIndex) < 2) {
             return command;
         }
-        return findSubcommand(
-                command, nameSlice.point(requests.argumentAddress(request, 1), requests.argumentLength(request, 1)));
+        return findSubcommandOrContainer(
+                command,
+                reusableNameSlice.point(
+                        requests.argumentAddress(requestIndex, 1), requests.argumentLength(requestIndex, 1)));
     }
 
     /// Like [#find(Requests, int)].
     ///
-    /// @param count the number of entries of `arguments` that are used, including the command name
-    public Command find(Slice[] arguments, int count) {
+    /// @param argumentCount the number of entries of `arguments` that are used, including the command name
+    public Command find(Slice[] arguments, int argumentCount) {
         var command = find(arguments[0]);
-        return !command.hasSubcommands() || count < 2 ? command : findSubcommand(command, arguments[1]);
+        return !command.hasSubcommands() || argumentCount < 2
+                ? command
+                : findSubcommandOrContainer(command, arguments[1]);
     }
 
     private Command find(Slice name) {
-        var found = isReplay ? table.findByOriginalName(name) : table.find(name);
+        var found = usesOriginalNames ? commandTable.findByOriginalName(name) : commandTable.find(name);
         return found == null ? Command.UNKNOWN : found;
     }
 
-    private static Command findSubcommand(Command container, Slice name) {
+    private static Command findSubcommandOrContainer(Command container, Slice name) {
         var found = container.subcommand(name);
         return found == null ? container : found;
     }

@@ -15,7 +15,7 @@ public final class CommandHelp {
 
     /// Replies with an array of lines: the syntax of each subcommand, and below it, indented, its summary.
     public static void replyWithHelp(Call call) {
-        var container = call.command().container();
+        var container = call.command().parentCommand();
         if (container == null) {
             throw new IllegalStateException(call.command() + " is not a subcommand");
         }
@@ -23,7 +23,7 @@ public final class CommandHelp {
         reply.array(1 + 2 * container.subcommands().size());
         reply.simple(Ascii.toUpperCase(container.name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
         for (var subcommand : container.subcommands()) {
-            var name = Ascii.toUpperCase(subcommand.simpleName());
+            var name = Ascii.toUpperCase(subcommand.nameWithoutContainer());
             reply.simple((name + " " + subcommand.syntax().argumentsHint()).strip());
             reply.simple("    " + subcommand.summary());
         }

@@ -13,21 +13,21 @@ import java.util.List;
 /// Writes what COMMAND INFO says of a command: ten fields, the last of which contains its subcommands in the same
 /// format.
 public final class CommandInfo {
-    private static final int FIELD_COUNT = 10;
+    private static final int REPLY_FIELD_COUNT = 10;
 
     private CommandInfo() {}
 
     public static void write(Command command, RespWriter reply) {
-        reply.array(FIELD_COUNT);
+        reply.array(REPLY_FIELD_COUNT);
         reply.bulk(command.name);
         reply.integer(command.arity);
         writeStringSet(flagNames(command), reply);
-        reply.integer(command.firstKey);
-        reply.integer(command.lastKey);
+        reply.integer(command.firstKeyIndex);
+        reply.integer(command.lastKeyIndex);
         reply.integer(command.keyStep);
         writeStringSet(categoryNames(command), reply);
-        reply.set(command.tips().size());
-        command.tips().forEach(reply::bulk);
+        reply.set(command.clientTips().size());
+        command.clientTips().forEach(reply::bulk);
         var specs = command.keySpecs();
         reply.set(specs.size());
         for (int i = 0; i < specs.size(); i++) {
@@ -44,21 +44,21 @@ public final class CommandInfo {
 
     /// The flags by Redis's names, including those for reading, writing and movable keys.
     static List<String> flagNames(Command command) {
-        var words = new ArrayList<String>();
+        var flagNames = new ArrayList<String>();
         if (command.isWrite) {
-            words.add("write");
+            flagNames.add("write");
         }
         if (command.isRead) {
-            words.add("readonly");
+            flagNames.add("readonly");
         }
         command.flags().stream()
                 .map(Flag::protocolName)
                 .filter(word -> !word.isEmpty())
-                .forEach(words::add);
+                .forEach(flagNames::add);
         if (command.hasMovableKeys) {
-            words.add("movablekeys");
+            flagNames.add("movablekeys");
         }
-        return words;
+        return flagNames;
     }
 
     static List<String> categoryNames(Command command) {
@@ -78,12 +78,13 @@ public final class CommandInfo {
         writeStringSet(access.flagNames(), reply);
         switch (spec) {
             case Range range -> {
-                writeBeginSearchSpec("index", "index", range.first(), reply);
-                writeFindKeysSpec("range", reply, "lastkey", range.last(), "keystep", range.step(), "limit", 0);
+                writeBeginSearchSpec("index", "index", range.firstKeyIndex(), reply);
+                writeFindKeysSpec(
+                        "range", reply, "lastkey", range.lastKeyOffset(), "keystep", range.keyStep(), "limit", 0);
             }
             case Counted counted -> {
                 writeBeginSearchSpec("index", "index", counted.numkeysIndex(), reply);
-                writeFindKeysSpec("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.step());
+                writeFindKeysSpec("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.keyStep());
             }
             case Behind behind -> {
                 writeKeySpecPartHeader("begin_search", "keyword", 2, reply);
@@ -116,10 +117,10 @@ public final class CommandInfo {
         }
     }
 
-    private static void writeBeginSearchSpec(String type, String name, int value, RespWriter reply) {
+    private static void writeBeginSearchSpec(String type, String fieldName, int fieldValue, RespWriter reply) {
         writeKeySpecPartHeader("begin_search", type, 1, reply);
-        reply.bulk(name);
-        reply.integer(value);
+        reply.bulk(fieldName);
+        reply.integer(fieldValue);
     }
 
     private static void writeFindKeysSpec(
@@ -140,8 +141,8 @@ public final class CommandInfo {
         reply.integer(thirdValue);
     }
 
-    private static void writeKeySpecPartHeader(String name, String type, int fieldCount, RespWriter reply) {
-        reply.bulk(name);
+    private static void writeKeySpecPartHeader(String partName, String type, int fieldCount, RespWriter reply) {
+        reply.bulk(partName);
         reply.map(2);
         reply.bulk("type");
         reply.bulk(type);

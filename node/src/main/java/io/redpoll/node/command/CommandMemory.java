@@ -23,17 +23,17 @@ public final class CommandMemory {
     private static final int UNRESERVED_HEAP_BYTES_MAX = 128 << 10;
 
     /// What any command may need for each argument: to parse it in the heap, and to store it as an element.
-    public static final int BYTES_PER_ARGUMENT = 64;
+    public static final int OVERHEAD_BYTES_PER_ARGUMENT = 64;
 
     /// A command with more arguments never fits into this heap.
     public static final int ARGUMENTS_MAX =
-            Math.clamp(HeapBudget.COMMANDS.bytesMax() / BYTES_PER_ARGUMENT, 1, Integer.MAX_VALUE);
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / OVERHEAD_BYTES_PER_ARGUMENT, 1, Integer.MAX_VALUE);
 
     /// A record or a command of a snapshot must fit into a buffer of 2 GiB, even with two more copies of its key.
     private static final long JOURNAL_RECORD_BYTES_MAX = 1536L << 20;
 
-    private static final int RETRIES_MAX = 200;
-    private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final int RESERVATION_RETRIES_MAX = 200;
+    private static final long RESERVATION_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /// The running command for which the memory is reserved.
     interface Owner {
@@ -53,30 +53,30 @@ public final class CommandMemory {
         void leaveLoopToAwaitMemory();
     }
 
-    private final Owner owner;
-    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
+    private final Owner owningCall;
+    private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
     private final MemoryReservation nextAllocationReservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private final ForcedReservation forcedReservation = new ForcedReservation(MemoryCeiling.PROCESS);
-    private long reservedBytes;
-    private long unreservedBytes;
+    private long reservedOffHeapBytes;
+    private long pendingUnreservedBytes;
     private long temporaryResultBytes;
     private boolean hasReservation;
-    private boolean hasLargeResult;
+    private boolean isLargeResultRegistered;
 
-    CommandMemory(Owner owner) {
-        this.owner = owner;
+    CommandMemory(Owner owningCall) {
+        this.owningCall = owningCall;
     }
 
     /// Like [LoadLimit#heapHasRoom(long)], for a command with this many arguments.
     public static boolean heapHasRoomFor(int argumentCount) {
-        return LoadLimit.heapHasRoom((long) BYTES_PER_ARGUMENT * argumentCount);
+        return LoadLimit.heapHasRoom((long) OVERHEAD_BYTES_PER_ARGUMENT * argumentCount);
     }
 
     /// Checks that the journal or a snapshot can hold this many bytes of arguments as one record.
     ///
     /// @throws CommandException if it cannot
     public void requireFitsInJournalRecord(long bytes) {
-        if (bytes > JOURNAL_RECORD_BYTES_MAX && !owner.cannotBeRefused()) {
+        if (bytes > JOURNAL_RECORD_BYTES_MAX && !owningCall.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
@@ -85,37 +85,38 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the process has no room
     public void reserveOffHeap(long bytes) {
-        if (owner.cannotBeRefused()) {
-            awaitRoom(bytes);
+        if (owningCall.cannotBeRefused()) {
+            awaitAndForceReservation(bytes);
         } else if (bytes > UNRESERVED_OFF_HEAP_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
-            reserveWithRetries(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
-            reservedBytes += bytes;
+            reserveWithRetriesOrRefuse(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
+            reservedOffHeapBytes += bytes;
         }
     }
 
     /// Adds to the reservation of a command that can end early. Small amounts are added up first. Never waits.
     ///
     /// @return false if the process has no room, or the whole reservation would exceed `totalBytesMax`
-    public boolean tryReserveMore(long bytes, long totalBytesMax) {
-        unreservedBytes += bytes;
-        if (unreservedBytes <= UNRESERVED_OFF_HEAP_BYTES_MAX || owner.cannotBeRefused()) {
+    public boolean tryReserveMoreOffHeap(long bytes, long totalBytesMax) {
+        pendingUnreservedBytes += bytes;
+        if (pendingUnreservedBytes <= UNRESERVED_OFF_HEAP_BYTES_MAX || owningCall.cannotBeRefused()) {
             return true;
         }
-        if (reservedBytes + unreservedBytes > totalBytesMax || !MemoryCeiling.PROCESS.tryReserve(unreservedBytes)) {
+        if (reservedOffHeapBytes + pendingUnreservedBytes > totalBytesMax
+                || !MemoryCeiling.PROCESS.tryReserve(pendingUnreservedBytes)) {
             return false;
         }
-        reservedBytes += unreservedBytes;
-        unreservedBytes = 0;
+        reservedOffHeapBytes += pendingUnreservedBytes;
+        pendingUnreservedBytes = 0;
         hasReservation = true;
         return true;
     }
 
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
-    public void awaitRoom(long bytes) {
-        LargeResults.PROCESS_WIDE.awaitRoom(bytes);
+    public void awaitAndForceReservation(long bytes) {
+        LargeResults.PROCESS_WIDE.awaitRoomPausingResults(bytes);
         forcedReservation.growToAndAwaitRoom(bytes);
-        owner.dataAccess().awaitFreeMemory(bytes);
+        owningCall.dataAccess().awaitFreeMemory(bytes);
     }
 
     /// Like [#reserveOffHeap(long)], in the heap.
@@ -123,18 +124,19 @@ public final class CommandMemory {
         if (bytes <= UNRESERVED_HEAP_BYTES_MAX) {
             return;
         }
-        if (owner.cannotBeRefused()) {
-            owner.dataAccess().requireHeapForMasterCommand(bytes);
+        if (owningCall.cannotBeRefused()) {
+            owningCall.dataAccess().requireHeapForMasterCommand(bytes);
         } else {
-            reserveWithRetries(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
+            reserveWithRetriesOrRefuse(() -> heapAccount.tryCharge(bytes), bytes < heapAccount.bytesMax());
         }
     }
 
     /// Checks that the process has room now, for memory outside the heap that grows in small steps.
     ///
     /// @throws CommandException if it has none
-    public void requireRoom(long bytes) {
-        if (bytes > MemoryCeiling.PROCESS.unreservedRoomBytes() + reservedBytes && !owner.cannotBeRefused()) {
+    public void requireOffHeapRoom(long bytes) {
+        if (bytes > MemoryCeiling.PROCESS.unreservedRoomBytes() + reservedOffHeapBytes
+                && !owningCall.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
@@ -144,29 +146,31 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the data takes too much of the process's memory
     public void requireRoomForData() {
-        requireRoom(0);
-        if (!owner.cannotBeRefused() && !owner.hasRoomForMoreData()) {
+        requireOffHeapRoom(0);
+        if (!owningCall.cannotBeRefused() && !owningCall.hasRoomForMoreData()) {
             throw CommandException.OUT_OF_MEMORY;
         }
     }
 
-    /// Like [#requireRoom(long)], for each element of a temporary result. A small result always fits.
+    /// Like [#requireOffHeapRoom(long)], for each element of a temporary result. A small result always fits.
     ///
-    /// @param laterBytes what is needed to complete the result; not reserved, because that measures the process
-    public void requireRoomForResult(long bytes, long laterBytes) {
-        temporaryResultBytes += BYTES_PER_ARGUMENT + bytes;
-        if (owner.cannotBeRefused()) {
-            awaitRoom(bytes + laterBytes);
+    /// @param expectedLaterBytes what is needed to complete the result; not reserved, because that measures the
+    ///     process
+    public void requireRoomForResult(long bytes, long expectedLaterBytes) {
+        temporaryResultBytes += OVERHEAD_BYTES_PER_ARGUMENT + bytes;
+        if (owningCall.cannotBeRefused()) {
+            awaitAndForceReservation(bytes + expectedLaterBytes);
         } else if (temporaryResultBytes > UNRESERVED_OFF_HEAP_BYTES_MAX) {
             if (!LargeResults.PROCESS_WIDE.mayResultsGrow()) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
-            if (!hasLargeResult) {
-                hasLargeResult = true;
+            if (!isLargeResultRegistered) {
+                isLargeResultRegistered = true;
                 LargeResults.PROCESS_WIDE.registerResult();
             }
             nextAllocationReservation.close();
-            requireRoom(bytes + laterBytes + reservedBytes); // the journal will need what is reserved
+            requireOffHeapRoom(
+                    bytes + expectedLaterBytes + reservedOffHeapBytes); // the journal will need what is reserved
             reserveNextAllocation(bytes);
         }
     }
@@ -184,11 +188,11 @@ public final class CommandMemory {
     /// @param totalBytes the size of this buffer and of the earlier ones
     /// @throws CommandException if the buffers exceed the limit for all clients, or the process has no room
     public void requireRoomForBuffer(long bytes, long totalBytes) {
-        if (owner.cannotBeRefused()) {
-            awaitRoom(bytes);
-            owner.dataAccess().requireRoomForBuffers(bytes);
+        if (owningCall.cannotBeRefused()) {
+            awaitAndForceReservation(bytes);
+            owningCall.dataAccess().requireRoomForBuffers(bytes);
         } else {
-            owner.session().requireOffHeapRoom(totalBytes);
+            owningCall.session().requireOffHeapRoom(totalBytes);
             if (MemoryCeiling.isAboveLimitWith(totalBytes)) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
@@ -196,16 +200,16 @@ public final class CommandMemory {
         }
     }
 
-    private void reserveWithRetries(BooleanSupplier attempt, boolean mayFitLater) {
-        var session = owner.session();
-        for (int retries = 0; !attempt.getAsBoolean(); retries++) {
+    private void reserveWithRetriesOrRefuse(BooleanSupplier tryReserve, boolean mayFitLater) {
+        var session = owningCall.session();
+        for (int retries = 0; !tryReserve.getAsBoolean(); retries++) {
             if (mayFitLater) {
-                owner.leaveLoopToAwaitMemory();
+                owningCall.leaveLoopToAwaitMemory();
             }
-            if (!mayFitLater || !session.isOffloaded() || session.isInMulti() || retries == RETRIES_MAX) {
+            if (!mayFitLater || !session.isOffloaded() || session.isInMulti() || retries == RESERVATION_RETRIES_MAX) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
-            LockSupport.parkNanos(RETRY_DELAY_NS);
+            LockSupport.parkNanos(RESERVATION_RETRY_DELAY_NS);
         }
         hasReservation = true;
     }
@@ -213,18 +217,18 @@ public final class CommandMemory {
     /// Called when the command has ended and is in the journal.
     public void release() {
         if (hasReservation) {
-            MemoryCeiling.PROCESS.release(reservedBytes);
-            heap.release(heap.usedBytes());
-            reservedBytes = 0;
+            MemoryCeiling.PROCESS.release(reservedOffHeapBytes);
+            heapAccount.release(heapAccount.usedBytes());
+            reservedOffHeapBytes = 0;
             hasReservation = false;
         }
-        if (hasLargeResult) {
-            hasLargeResult = false;
+        if (isLargeResultRegistered) {
+            isLargeResultRegistered = false;
             LargeResults.PROCESS_WIDE.unregisterResult();
         }
         nextAllocationReservation.close();
         forcedReservation.close();
-        unreservedBytes = 0;
+        pendingUnreservedBytes = 0;
         temporaryResultBytes = 0;
     }
 

@@ -16,22 +16,22 @@ public final class Declaration {
     final boolean isRead;
     final boolean isWrite;
     final Set<Flag> flags;
-    final Set<Category> categories = EnumSet.noneOf(Category.class);
+    final Set<Category> extraAclCategories = EnumSet.noneOf(Category.class);
     String summary = "";
-    String since = "";
+    String sinceVersion = "";
     String complexity = "";
-    List<String> tips = List.of();
+    List<String> clientTips = List.of();
     KeyFinder.@Nullable Finder customKeyFinder;
     boolean isContainer;
     boolean usesUndeclaredKeys;
     boolean staysOnEventLoop;
 
     @Nullable
-    Function<Call, Handler> prepareBeforeLocking;
+    Function<Call, Handler> preparationBeforeLocking;
 
     Predicate<Call> replicationCondition = call -> true;
 
-    private int arity;
+    private int explicitArity;
     private List<KeyAccess> keyAccesses = List.of();
     private @Nullable KeyLayout keyLayout;
 
@@ -51,7 +51,7 @@ public final class Declaration {
 
     /// The first version of Redis with the command, and what a call costs.
     public Declaration since(String version, String complexity) {
-        this.since = version;
+        this.sinceVersion = version;
         this.complexity = complexity;
         return this;
     }
@@ -59,19 +59,19 @@ public final class Declaration {
     /// Sets the command tips that COMMAND INFO gives to cluster clients and caches: which nodes to ask, how to merge
     /// their replies, and whether a reply can differ for the same data. The values are those of Redis 8.6.
     public Declaration tips(String... tips) {
-        this.tips = List.of(tips);
+        this.clientTips = List.of(tips);
         return this;
     }
 
     /// ACL categories beyond those that follow from group, access and flags.
     public Declaration extraCategories(Category... categories) {
-        Collections.addAll(this.categories, categories);
+        Collections.addAll(this.extraAclCategories, categories);
         return this;
     }
 
     /// The number of arguments, if it does not follow from the syntax.
     public Declaration arity(int arity) {
-        this.arity = arity;
+        this.explicitArity = arity;
         return this;
     }
 
@@ -90,21 +90,21 @@ public final class Declaration {
 
     /// Declares a range of consecutive keys that the syntax shows as separate arguments, because each has its own name.
     ///
-    /// @param first the position of the first key
-    /// @param last the position of the last key
-    public Declaration keysInRange(int first, int last) {
-        this.keyLayout = KeyLayout.of(List.of(new KeySpec.Range(first, last - first, 1)));
+    /// @param firstKeyIndex the position of the first key
+    /// @param lastKeyIndex the position of the last key
+    public Declaration keysInRange(int firstKeyIndex, int lastKeyIndex) {
+        this.keyLayout = KeyLayout.of(List.of(new KeySpec.Range(firstKeyIndex, lastKeyIndex - firstKeyIndex, 1)));
         return this;
     }
 
-    /// Declares for COMMAND INFO that a key follows each of these keywords. `from` is the index of the first
-    /// argument that may be such a keyword. Needs [#keysFoundBy] as well, because the value of another option may
-    /// look like a keyword.
-    public Declaration keysAfterKeywords(int from, String... words) {
+    /// Declares for COMMAND INFO that a key follows each of these keywords. `searchStartIndex` is the index of the
+    /// first argument that may be such a keyword. Needs [#keysFoundBy] as well, because the value of another
+    /// option may look like a keyword.
+    public Declaration keysAfterKeywords(int searchStartIndex, String... keywords) {
         var specs = new ArrayList<>(keyLayout().specs());
         specs.removeIf(spec -> spec instanceof KeySpec.Unknown);
-        for (var word : words) {
-            specs.add(new KeySpec.Behind(word, from));
+        for (var keyword : keywords) {
+            specs.add(new KeySpec.Behind(keyword, searchStartIndex));
         }
         this.keyLayout = KeyLayout.of(specs);
         return this;
@@ -126,7 +126,7 @@ public final class Declaration {
     /// A method that does the work for which no lock is needed, such as compiling a program. It returns the handler for
     /// the rest. Transactions and scripts, which hold their locks already, call the command's own handler.
     public Declaration preparedBy(Function<Call, Handler> preparation) {
-        this.prepareBeforeLocking = preparation;
+        this.preparationBeforeLocking = preparation;
         return this;
     }
 
@@ -140,18 +140,18 @@ public final class Declaration {
     /// Tells clients that the keys are the first half of the arguments after a word, as in XREAD. Needs
     /// [#keysFoundBy] as well, like [#keysAfterKeywords].
     ///
-    /// @param from index of the first argument that may be the word
-    public Declaration keysInFirstHalfAfter(String word, int from) {
-        this.keyLayout = KeyLayout.of(List.of(new KeySpec.HalfAfter(word, from)));
+    /// @param searchStartIndex index of the first argument that may be the word
+    public Declaration keysInFirstHalfAfter(String keyword, int searchStartIndex) {
+        this.keyLayout = KeyLayout.of(List.of(new KeySpec.HalfAfter(keyword, searchStartIndex)));
         return this;
     }
 
     /// Tells clients that all arguments after a word are keys. Needs [#keysFoundBy] as well, like
     /// [#keysAfterKeywords].
-    public Declaration keysAtEndAfter(String word) {
+    public Declaration keysAtEndAfter(String keyword) {
         var specs = new ArrayList<>(keyLayout().specs());
         specs.removeIf(spec -> spec instanceof KeySpec.Unknown);
-        specs.add(new KeySpec.Rest(word));
+        specs.add(new KeySpec.Rest(keyword));
         this.keyLayout = KeyLayout.of(specs);
         return this;
     }
@@ -160,7 +160,7 @@ public final class Declaration {
     public Command asContainer() {
         isContainer = true;
         return by(call -> {
-            throw CommandException.wrongNumberOfArguments(syntax.name());
+            throw CommandException.wrongNumberOfArguments(syntax.commandName());
         });
     }
 
@@ -169,19 +169,19 @@ public final class Declaration {
     /// @throws IllegalArgumentException if the keys do not follow from the syntax and [#keysFoundBy] was not
     ///     called
     public Command by(Handler handler) {
-        var found = keyLayout();
-        if (customKeyFinder == null && !found.specs().stream().allMatch(KeySpec::isExact)) {
+        var layout = keyLayout();
+        if (customKeyFinder == null && !layout.specs().stream().allMatch(KeySpec::locatesKeysByItself)) {
             throw new IllegalArgumentException("the keys do not follow from the syntax, add .keys(…): " + syntax);
         }
-        if (!keyAccesses.isEmpty() && keyAccesses.size() != found.specs().size()) {
-            throw new IllegalArgumentException(found.specs().size() + " key specifications, but .access(…) has "
+        if (!keyAccesses.isEmpty() && keyAccesses.size() != layout.specs().size()) {
+            throw new IllegalArgumentException(layout.specs().size() + " key specifications, but .access(…) has "
                     + keyAccesses.size() + ": " + syntax);
         }
         return new Command(this, handler);
     }
 
     int arity() {
-        return arity == 0 ? syntax.arity() : arity;
+        return explicitArity == 0 ? syntax.arity() : explicitArity;
     }
 
     List<KeyAccess> keyAccesses() {

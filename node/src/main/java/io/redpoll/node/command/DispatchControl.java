@@ -24,7 +24,7 @@ public interface DispatchControl {
     /// when a retry succeeds, at the timeout, or when the wait is ended. Clients that wait for one key are served
     /// in the order in which they came. Call it only if [Call#mayAwaitKeys()], with the locks of the keys held,
     /// after nothing was found in them.
-    void blockOnKeys(Call call, AwaitedKeys awaited);
+    void blockOnKeys(Call call, AwaitedKeys awaitedKeys);
 
     /// Runs the body of a script atomically: all its changes are one record of the journal. The caller holds the slot
     /// locks of the declared keys, or all slot locks.
@@ -49,9 +49,9 @@ public interface DispatchControl {
     default void sendToMonitors(Call call) {}
 
     /// The most work that a command may do on its event loop, in the steps of [Call#expectWork(long)]. Never less
-    /// than [Call#EVENT_LOOP_WORK_MAX].
-    default long eventLoopWorkMax() {
-        return Call.EVENT_LOOP_WORK_MAX;
+    /// than [Call#EVENT_LOOP_WORK_STEPS_MAX].
+    default long eventLoopWorkStepsMax() {
+        return Call.EVENT_LOOP_WORK_STEPS_MAX;
     }
 
     /// Called when the command in progress is slow and cannot restart on a worker thread. If possible, another
@@ -72,7 +72,7 @@ public interface DispatchControl {
     }
 
     /// Swaps all keys of two databases. Every slot is locked.
-    void swapDatabases(int one, int other);
+    void swapDatabases(int firstDatabase, int secondDatabase);
 
     /// Notes that the call has changed something other than keys, which must be journalled. Every slot is locked.
     void markNonKeyChange();

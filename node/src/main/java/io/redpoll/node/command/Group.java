@@ -25,14 +25,14 @@ public enum Group {
     STRING(Category.STRING),
     TRANSACTIONS(Category.TRANSACTION);
 
-    final @Nullable Category category;
+    final @Nullable Category impliedAclCategory;
 
     Group() {
         this(null);
     }
 
-    Group(@Nullable Category category) {
-        this.category = category;
+    Group(@Nullable Category impliedAclCategory) {
+        this.impliedAclCategory = impliedAclCategory;
     }
 
     /// As COMMAND DOCS spells it.

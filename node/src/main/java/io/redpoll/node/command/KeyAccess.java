@@ -33,28 +33,28 @@ public enum KeyAccess {
     /// Accesses no key: the argument is only routed like one.
     NAMES("not_key");
 
-    private final String flags;
+    private final String keySpecFlagsText;
 
-    KeyAccess(String flags) {
-        this.flags = flags;
+    KeyAccess(String keySpecFlagsText) {
+        this.keySpecFlagsText = keySpecFlagsText;
     }
 
     /// Whether the command returns or uses stored data, which needs the permission to read the key.
     public boolean readsData() {
-        return flags.contains("access");
+        return keySpecFlagsText.contains("access");
     }
 
     /// Whether the command changes stored data, which needs the permission to write the key.
     public boolean changesData() {
-        return addsData() || flags.contains("delete");
+        return addsData() || keySpecFlagsText.contains("delete");
     }
 
     boolean addsData() {
-        return flags.contains("insert") || flags.contains("update");
+        return keySpecFlagsText.contains("insert") || keySpecFlagsText.contains("update");
     }
 
     /// As COMMAND INFO spells it.
     public List<String> flagNames() {
-        return List.of(flags.split(" "));
+        return List.of(keySpecFlagsText.split(" "));
     }
 }

@@ -14,29 +14,29 @@ public final class KeyPositions {
         /// The number of keys in earlier runs.
         int firstKeyIndex;
 
-        int firstPosition;
-        int step;
+        int firstArgumentPosition;
+        int positionStep;
         KeyAccess access = KeyAccess.NAMES;
 
         int positionOf(int keyIndex) {
-            return firstPosition + (keyIndex - firstKeyIndex) * step;
+            return firstArgumentPosition + (keyIndex - firstKeyIndex) * positionStep;
         }
     }
 
-    private Run[] runs = {new Run()};
+    private Run[] evenlySpacedRuns = {new Run()};
     private int runCount;
-    private int count;
+    private int keyCount;
 
     public void clear() {
-        count = 0;
+        keyCount = 0;
         runCount = 0;
-        if (runs.length > RETAINED_RUNS_MAX) {
-            runs = Arrays.copyOf(runs, RETAINED_RUNS_MAX);
+        if (evenlySpacedRuns.length > RETAINED_RUNS_MAX) {
+            evenlySpacedRuns = Arrays.copyOf(evenlySpacedRuns, RETAINED_RUNS_MAX);
         }
     }
 
     public int count() {
-        return count;
+        return keyCount;
     }
 
     /// The index among the arguments of the `keyIndex` key, from 0.
@@ -54,39 +54,39 @@ public final class KeyPositions {
         int high = runCount - 1;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (runs[middle].firstKeyIndex <= keyIndex) {
+            if (evenlySpacedRuns[middle].firstKeyIndex <= keyIndex) {
                 low = middle;
             } else {
                 high = middle - 1;
             }
         }
-        return runs[low];
+        return evenlySpacedRuns[low];
     }
 
-    public void add(int position, KeyAccess access) {
-        if (runCount == 0 || !tryExtend(runs[runCount - 1], position, access)) {
-            beginRun(position, access);
+    public void add(int argumentPosition, KeyAccess access) {
+        if (runCount == 0 || !tryExtendRun(evenlySpacedRuns[runCount - 1], argumentPosition, access)) {
+            beginRun(argumentPosition, access);
         }
-        count++;
+        keyCount++;
     }
 
-    private boolean tryExtend(Run run, int position, KeyAccess access) {
-        if (count == run.firstKeyIndex + 1) {
-            run.step = position - run.firstPosition;
+    private boolean tryExtendRun(Run run, int argumentPosition, KeyAccess access) {
+        if (keyCount == run.firstKeyIndex + 1) {
+            run.positionStep = argumentPosition - run.firstArgumentPosition;
         }
-        return run.access == access && run.positionOf(count) == position;
+        return run.access == access && run.positionOf(keyCount) == argumentPosition;
     }
 
-    private void beginRun(int position, KeyAccess access) {
-        if (runCount == runs.length) {
-            runs = Arrays.copyOf(runs, 2 * runCount);
-            for (int i = runCount; i < runs.length; i++) {
-                runs[i] = new Run();
+    private void beginRun(int argumentPosition, KeyAccess access) {
+        if (runCount == evenlySpacedRuns.length) {
+            evenlySpacedRuns = Arrays.copyOf(evenlySpacedRuns, 2 * runCount);
+            for (int i = runCount; i < evenlySpacedRuns.length; i++) {
+                evenlySpacedRuns[i] = new Run();
             }
         }
-        var run = runs[runCount++];
-        run.firstKeyIndex = count;
-        run.firstPosition = position;
+        var run = evenlySpacedRuns[runCount++];
+        run.firstKeyIndex = keyCount;
+        run.firstArgumentPosition = argumentPosition;
         run.access = access;
     }
 }

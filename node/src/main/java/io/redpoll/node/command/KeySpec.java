@@ -4,16 +4,16 @@ package io.redpoll.node.command;
 sealed interface KeySpec {
     /// The keys in a fixed range of positions.
     ///
-    /// @param first the index of the first key; the command name has index 0
-    /// @param last the index of the last key, relative to `first`; if negative, from the end: −1 is the last
-    ///     argument
-    record Range(int first, int last, int step) implements KeySpec {}
+    /// @param firstKeyIndex the index of the first key; the command name has index 0
+    /// @param lastKeyOffset the index of the last key, relative to `first`; if negative, from the end: −1 is the
+    ///     last argument
+    record Range(int firstKeyIndex, int lastKeyOffset, int keyStep) implements KeySpec {}
 
     /// The keys that follow an argument with their number, such as `numkeys`.
     ///
     /// @param numkeysIndex the index of the argument that holds the number of keys
-    /// @param step the distance from key to key: 2 if each key is followed by a value
-    record Counted(int numkeysIndex, int step) implements KeySpec {
+    /// @param keyStep the distance from key to key: 2 if each key is followed by a value
+    record Counted(int numkeysIndex, int keyStep) implements KeySpec {
         Counted(int numkeysIndex) {
             this(numkeysIndex, 1);
         }
@@ -37,7 +37,7 @@ sealed interface KeySpec {
 
     /// Whether the specification names exactly the keys that the command uses. Inexact specifications only help clients
     /// to find most keys, because the value of an option may look like the keyword.
-    default boolean isExact() {
+    default boolean locatesKeysByItself() {
         return this instanceof Range || this instanceof Counted;
     }
 }

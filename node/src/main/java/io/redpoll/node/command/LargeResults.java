@@ -13,20 +13,20 @@ final class LargeResults {
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /// How long results may not grow, so that the write can fill its memory first.
-    private static final long GROWTH_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RESULT_GROWTH_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// While a larger write fills its memory, new results could take more than the margin of the ceiling.
     private static final long SMALL_WRITE_BYTES_MAX = 16 << 20;
 
-    private final MemoryCeiling ceiling;
+    private final MemoryCeiling memoryCeiling;
     private final MonotonicClock clock;
     private final AtomicInteger heldResultCount = new AtomicInteger();
-    private volatile long growthPausedUntilNs;
+    private volatile long resultGrowthPausedUntilNs;
 
-    LargeResults(MemoryCeiling ceiling, MonotonicClock clock) {
-        this.ceiling = ceiling;
+    LargeResults(MemoryCeiling memoryCeiling, MonotonicClock clock) {
+        this.memoryCeiling = memoryCeiling;
         this.clock = clock;
-        this.growthPausedUntilNs = clock.nowNs();
+        this.resultGrowthPausedUntilNs = clock.nowNs();
     }
 
     /// The caller must not wait for a slot lock until it calls [#unregisterResult()].
@@ -43,17 +43,18 @@ final class LargeResults {
     }
 
     boolean mayResultsGrow() {
-        return clock.nowNs() - growthPausedUntilNs >= 0;
+        return clock.nowNs() - resultGrowthPausedUntilNs >= 0;
     }
 
     /// Waits until no result is left, or until the process has room for the write and for their growth meanwhile.
-    void awaitRoom(long bytes) {
-        while (heldResultCount.get() > 0 && ceiling.bytesUntilNearCeiling() < (1L + heldResultCount.get()) * bytes) {
-            growthPausedUntilNs = clock.nowNs() + GROWTH_PAUSE_NS;
+    void awaitRoomPausingResults(long bytes) {
+        while (heldResultCount.get() > 0
+                && memoryCeiling.bytesUntilNearCeiling() < (1L + heldResultCount.get()) * bytes) {
+            resultGrowthPausedUntilNs = clock.nowNs() + RESULT_GROWTH_PAUSE_NS;
             clock.parkNs(this, POLL_INTERVAL_NS);
         }
-        if (bytes > SMALL_WRITE_BYTES_MAX && ceiling.bytesUntilNearCeiling() < 4 * bytes) {
-            growthPausedUntilNs = clock.nowNs() + GROWTH_PAUSE_NS;
+        if (bytes > SMALL_WRITE_BYTES_MAX && memoryCeiling.bytesUntilNearCeiling() < 4 * bytes) {
+            resultGrowthPausedUntilNs = clock.nowNs() + RESULT_GROWTH_PAUSE_NS;
         }
     }
 }

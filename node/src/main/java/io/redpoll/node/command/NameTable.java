@@ -18,17 +18,17 @@ final class NameTable<T> {
 
     private static final int LONGS_PER_NAME = 4;
 
-    private final @Nullable T[] values;
+    private final @Nullable T[] valueByBucket;
     private final long[] packedNames;
-    private final int indexMask;
+    private final int bucketIndexMask;
 
     /// @param nameOf the name by which a value is found. Error messages show the value itself
     @SuppressWarnings("unchecked") // the array never leaves this class
     NameTable(List<T> entries, Function<T, String> nameOf) {
-        int size = Integer.highestOneBit(Math.max(4, entries.size()) * 4);
-        values = (@Nullable T[]) new Object[size];
-        packedNames = new long[size * LONGS_PER_NAME];
-        indexMask = size - 1;
+        int bucketCount = Integer.highestOneBit(Math.max(4, entries.size()) * 4);
+        valueByBucket = (@Nullable T[]) new Object[bucketCount];
+        packedNames = new long[bucketCount * LONGS_PER_NAME];
+        bucketIndexMask = bucketCount - 1;
         for (var value : entries) {
             add(Slice.of(nameOf.apply(value)), value);
         }
@@ -39,21 +39,21 @@ final class NameTable<T> {
         if (length == 0 || length > NAME_LENGTH_MAX) {
             throw new IllegalArgumentException(value + ": a name has 1 to " + NAME_LENGTH_MAX + " bytes");
         }
-        long first = firstEightBytes(name.address(), length);
-        long middle = middleEightBytes(name.address(), length);
-        long last = lastEightBytes(name.address(), length);
-        int at = firstProbeIndex(first, last, length);
-        while (values[at] != null) {
-            if (matches(at, first, middle, last, length)) {
+        long firstBytes = firstEightBytes(name.address(), length);
+        long middleBytes = middleEightBytes(name.address(), length);
+        long lastBytes = lastEightBytes(name.address(), length);
+        int bucketIndex = firstProbeIndex(firstBytes, lastBytes, length);
+        while (valueByBucket[bucketIndex] != null) {
+            if (bucketHasName(bucketIndex, firstBytes, middleBytes, lastBytes, length)) {
                 throw new IllegalArgumentException(value + " is declared twice");
             }
-            at = (at + 1) & indexMask;
+            bucketIndex = (bucketIndex + 1) & bucketIndexMask;
         }
-        values[at] = value;
-        packedNames[at * LONGS_PER_NAME] = first;
-        packedNames[at * LONGS_PER_NAME + 1] = middle;
-        packedNames[at * LONGS_PER_NAME + 2] = last;
-        packedNames[at * LONGS_PER_NAME + 3] = length;
+        valueByBucket[bucketIndex] = value;
+        packedNames[bucketIndex * LONGS_PER_NAME] = firstBytes;
+        packedNames[bucketIndex * LONGS_PER_NAME + 1] = middleBytes;
+        packedNames[bucketIndex * LONGS_PER_NAME + 2] = lastBytes;
+        packedNames[bucketIndex * LONGS_PER_NAME + 3] = length;
     }
 
     @Nullable
@@ -62,30 +62,30 @@ final class NameTable<T> {
         if (length == 0 || length > NAME_LENGTH_MAX) {
             return null;
         }
-        long first = firstEightBytes(name.address(), length);
-        long middle = middleEightBytes(name.address(), length);
-        long last = lastEightBytes(name.address(), length);
-        int at = firstProbeIndex(first, last, length);
-        while (values[at] != null) {
-            if (matches(at, first, middle, last, length)) {
-                return values[at];
+        long firstBytes = firstEightBytes(name.address(), length);
+        long middleBytes = middleEightBytes(name.address(), length);
+        long lastBytes = lastEightBytes(name.address(), length);
+        int bucketIndex = firstProbeIndex(firstBytes, lastBytes, length);
+        while (valueByBucket[bucketIndex] != null) {
+            if (bucketHasName(bucketIndex, firstBytes, middleBytes, lastBytes, length)) {
+                return valueByBucket[bucketIndex];
             }
-            at = (at + 1) & indexMask;
+            bucketIndex = (bucketIndex + 1) & bucketIndexMask;
         }
         return null;
     }
 
-    private boolean matches(int at, long first, long middle, long last, int length) {
-        int word = at * LONGS_PER_NAME;
-        return packedNames[word] == first
-                && packedNames[word + 1] == middle
-                && packedNames[word + 2] == last
-                && packedNames[word + 3] == length;
+    private boolean bucketHasName(int bucketIndex, long firstBytes, long middleBytes, long lastBytes, int length) {
+        int packedNameOffset = bucketIndex * LONGS_PER_NAME;
+        return packedNames[packedNameOffset] == firstBytes
+                && packedNames[packedNameOffset + 1] == middleBytes
+                && packedNames[packedNameOffset + 2] == lastBytes
+                && packedNames[packedNameOffset + 3] == length;
     }
 
-    private int firstProbeIndex(long first, long last, int length) {
-        long mixed = (first ^ Long.rotateLeft(last, 29) ^ length) * 0x9e37_79b9_7f4a_7c15L;
-        return (int) (mixed >>> 40) & indexMask;
+    private int firstProbeIndex(long firstBytes, long lastBytes, int length) {
+        long hash = (firstBytes ^ Long.rotateLeft(lastBytes, 29) ^ length) * 0x9e37_79b9_7f4a_7c15L;
+        return (int) (hash >>> 40) & bucketIndexMask;
     }
 
     private static long firstEightBytes(long address, int length) {
@@ -108,10 +108,10 @@ final class NameTable<T> {
     }
 
     private static long toLowerCase(long bytes) {
-        long low = bytes & 0x7f7f_7f7f_7f7f_7f7fL;
-        long fromA = low + 0x3f3f_3f3f_3f3f_3f3fL; // 0x80 − 'A': the highest bit is set from A on
-        long afterZ = low + 0x2525_2525_2525_2525L; // 0x7f − 'Z': the highest bit is set after Z
-        long upper = (fromA ^ afterZ) & ~bytes & 0x8080_8080_8080_8080L;
-        return bytes | upper >>> 2;
+        long lowSevenBits = bytes & 0x7f7f_7f7f_7f7f_7f7fL;
+        long atLeastABits = lowSevenBits + 0x3f3f_3f3f_3f3f_3f3fL; // 0x80 − 'A': the highest bit is set from A on
+        long aboveZBits = lowSevenBits + 0x2525_2525_2525_2525L; // 0x7f − 'Z': the highest bit is set after Z
+        long upperCaseBits = (atLeastABits ^ aboveZBits) & ~bytes & 0x8080_8080_8080_8080L;
+        return bytes | upperCaseBits >>> 2;
     }
 }

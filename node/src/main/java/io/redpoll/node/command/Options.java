@@ -13,12 +13,12 @@ import io.redpoll.proto.resp.Arguments;
 ///         else throw SYNTAX;
 ///     }
 public final class Options {
-    private final Arguments call;
+    private final Arguments arguments;
     private int currentIndex;
 
     /// Each call object has one instance, which is reused for every command.
-    Options(Arguments call) {
-        this.call = call;
+    Options(Arguments arguments) {
+        this.arguments = arguments;
     }
 
     Options startAt(int index) {
@@ -28,26 +28,26 @@ public final class Options {
 
     /// Moves to the next argument; false at the end.
     public boolean next() {
-        return ++currentIndex < call.count();
+        return ++currentIndex < arguments.count();
     }
 
     /// Whether the current argument is the word, in any case.
     public boolean is(String word) {
-        return call.at(currentIndex).is(word);
+        return arguments.at(currentIndex).is(word);
     }
 
     /// Position of the current argument in the call.
-    public int index() {
+    public int argumentIndex() {
         return currentIndex;
     }
 
-    public Slice current() {
-        return call.at(currentIndex);
+    public Slice currentArgument() {
+        return arguments.at(currentIndex);
     }
 
     /// Whether `count` more arguments follow the current one.
-    public boolean hasMore(int count) {
-        return currentIndex + count < call.count();
+    public boolean hasArgumentsLeft(int count) {
+        return currentIndex + count < arguments.count();
     }
 
     /// Moves to the next argument and returns it.
@@ -57,7 +57,7 @@ public final class Options {
         if (!next()) {
             throw CommandException.SYNTAX;
         }
-        return call.at(currentIndex);
+        return arguments.at(currentIndex);
     }
 
     /// Moves to the next argument and returns it as a number.

@@ -18,49 +18,50 @@ public final class PendingOutcome implements Waiting {
 
     /// Blocks the session, then replies with OK, or the error that the outcome contains.
     ///
-    /// @param task starts the work; its outcome is null for success, otherwise the reason of the refusal
+    /// @param startTask starts the work; its outcome is null for success, otherwise the reason of the refusal
     /// @throws CommandException if there is too much [BackgroundWork]; the task is not started then
-    public static void await(Call call, Supplier<CompletableFuture<@Nullable String>> task) {
-        await(call, 0, task, RespWriter::ok);
+    public static void startAndReplyWhenDone(Call call, Supplier<CompletableFuture<@Nullable String>> startTask) {
+        startAndReplyWhenDone(call, 0, startTask, RespWriter::ok);
     }
 
-    /// Like [#await(Call, Supplier)].
+    /// Like [#startAndReplyWhenDone(Call, Supplier)].
     ///
-    /// @param dataBytes the heap memory that the work keeps, in addition to the call's arguments
+    /// @param retainedHeapBytes the heap memory that the work keeps, in addition to the call's arguments
     /// @param writeSuccessReply writes the reply if the outcome is null
-    public static void await(
+    public static void startAndReplyWhenDone(
             Call call,
-            long dataBytes,
-            Supplier<CompletableFuture<@Nullable String>> task,
+            long retainedHeapBytes,
+            Supplier<CompletableFuture<@Nullable String>> startTask,
             Consumer<RespWriter> writeSuccessReply) {
-        var work = BackgroundWork.admit(dataBytes + call.requireArgumentsFitHeap(1));
+        var heapCharge = BackgroundWork.chargeHeapOrRefuse(retainedHeapBytes + call.requireArgumentsFitHeap(1));
         CompletableFuture<@Nullable String> outcome;
         try {
-            outcome = task.get();
+            outcome = startTask.get();
         } catch (RuntimeException e) {
-            work.release();
+            heapCharge.release();
             throw e;
         }
         var session = call.session();
-        var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
+        var failureReason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
         if (session.isOffloaded()) {
-            var _ = reason.thenRun(work::release);
-            writeOutcomeReply(session.reply(), awaitOnWorker(reason), writeSuccessReply);
+            var _ = failureReason.thenRun(heapCharge::release);
+            writeOutcomeReply(session.reply(), awaitOnWorker(failureReason), writeSuccessReply);
             return;
         }
-        var waiting = new PendingOutcome();
-        session.beginWait(waiting);
-        var ignored = reason.thenAccept(refusal -> work.releaseOnReply(session.connection(), () -> {
-            if (!waiting.isCancelled) {
-                session.replyAndWake(reply -> writeOutcomeReply(reply, refusal, writeSuccessReply));
-            }
-        }));
+        var pendingOutcome = new PendingOutcome();
+        session.beginWait(pendingOutcome);
+        var ignored =
+                failureReason.thenAccept(refusal -> heapCharge.releaseAndReplyOnClientLoop(session.connection(), () -> {
+                    if (!pendingOutcome.isCancelled) {
+                        session.replyAndWake(reply -> writeOutcomeReply(reply, refusal, writeSuccessReply));
+                    }
+                }));
     }
 
     /// Waits on a worker thread, which is interrupted when the node shuts down.
-    private static @Nullable String awaitOnWorker(CompletableFuture<@Nullable String> reason) {
+    private static @Nullable String awaitOnWorker(CompletableFuture<@Nullable String> failureReason) {
         try {
-            return reason.get();
+            return failureReason.get();
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
             return "interrupted";
@@ -70,11 +71,11 @@ public final class PendingOutcome implements Waiting {
     }
 
     private static void writeOutcomeReply(
-            RespWriter reply, @Nullable String reason, Consumer<RespWriter> writeSuccessReply) {
-        if (reason == null) {
+            RespWriter reply, @Nullable String failureReason, Consumer<RespWriter> writeSuccessReply) {
+        if (failureReason == null) {
             writeSuccessReply.accept(reply);
         } else {
-            reply.error("ERR " + reason);
+            reply.error("ERR " + failureReason);
         }
     }
 

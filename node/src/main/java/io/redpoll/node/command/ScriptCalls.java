@@ -9,8 +9,8 @@ public interface ScriptCalls {
     ///
     /// @param isReadOnlyCommand whether a read-only command runs the script (EVAL_RO, FCALL_RO)
     /// @param locksAllSlots whether the script holds the locks of all slots, not only those of its declared keys
-    /// @param variables the variables that outlive the script
-    record Bounds(ScriptFlags flags, boolean isReadOnlyCommand, boolean locksAllSlots, Variables variables) {
+    /// @param scriptVariables the variables that outlive the script
+    record Bounds(ScriptFlags flags, boolean isReadOnlyCommand, boolean locksAllSlots, Variables scriptVariables) {
         /// Whether its writes are refused.
         public boolean isReadOnly() {
             return isReadOnlyCommand || flags.noWrites();
@@ -18,7 +18,7 @@ public interface ScriptCalls {
 
         /// Whether it may write although memory is short.
         public boolean allowsOom() {
-            return flags.hasDeclaration() && flags.allowOom();
+            return flags.areFlagsDeclared() && flags.allowOom();
         }
     }
 
@@ -28,24 +28,25 @@ public interface ScriptCalls {
         boolean areUnchanged();
     }
 
-    /// Runs a command; its reply is in [#reply()] until the next one.
+    /// Runs a command; its reply is in [#commandReply()] until the next one.
     ///
     /// @throws CommandException the command's error, or the reason why a script may not run it
-    /// @throws UndeclaredKeyException if its keys are not locked, and the script [may restart][#mayRestart()]
-    void run(Slice[] arguments, int count);
+    /// @throws UndeclaredKeyException if its keys are not locked, and the script [may
+    ///     restart][#mayRestartScript()]
+    void run(Slice[] arguments, int argumentCount);
 
     /// Whether the user that runs the script may run a command.
     ///
     /// @throws CommandException if there is no such command, or not with this many arguments
-    boolean mayRun(Slice[] arguments, int count);
+    boolean isCommandPermitted(Slice[] arguments, int argumentCount);
 
     /// The last command's reply. The writer's protocol version decides the format of replies; it is RESP2 when a script
     /// begins.
-    RespWriter reply();
+    RespWriter commandReply();
 
     /// Sets whether the following commands go to the journal, and so to the append-only file and to replicas. This is
     /// on when a script begins.
-    void setPropagating(boolean isPropagating);
+    void setWritesReplicated(boolean isReplicated);
 
     /// Makes all further writes of the script fail, so that it can be killed. Safe for any thread.
     ///
@@ -53,7 +54,7 @@ public interface ScriptCalls {
     boolean tryForbidWrites();
 
     /// Whether the script can be aborted and run again without doing anything twice.
-    boolean mayRestart();
+    boolean mayRestartScript();
 
     /// Whether all commands so far used declared keys only.
     boolean usedOnlyDeclaredKeys();

@@ -14,41 +14,41 @@ import java.util.function.Supplier;
 /// @param <E> the type of an element
 public final class ShrinkingSet<E> extends AbstractSet<E> {
     /// A new table has room for this many elements.
-    private static final int INITIAL_SIZE = 12;
+    private static final int NEVER_SHRINK_SIZE_MAX = 12;
 
-    private final Supplier<Set<E>> factory;
+    private final Supplier<Set<E>> emptySetFactory;
     private volatile Set<E> elements;
-    private int peakSize;
+    private int peakSizeSinceShrink;
 
-    /// @param factory creates an empty underlying set
-    public ShrinkingSet(Supplier<Set<E>> factory) {
-        this.factory = factory;
-        this.elements = factory.get();
+    /// @param emptySetFactory creates an empty underlying set
+    public ShrinkingSet(Supplier<Set<E>> emptySetFactory) {
+        this.emptySetFactory = emptySetFactory;
+        this.elements = emptySetFactory.get();
     }
 
     @Override
     public boolean add(E element) {
         boolean isNew = elements.add(element);
-        peakSize = Math.max(peakSize, size());
+        peakSizeSinceShrink = Math.max(peakSizeSinceShrink, size());
         return isNew;
     }
 
     @Override
     public boolean remove(Object element) {
         boolean isRemoved = elements.remove(element);
-        if (peakSize > INITIAL_SIZE && size() < peakSize / 4) {
-            var smaller = factory.get();
-            smaller.addAll(elements);
-            elements = smaller;
-            peakSize = size();
+        if (peakSizeSinceShrink > NEVER_SHRINK_SIZE_MAX && size() < peakSizeSinceShrink / 4) {
+            var compactCopy = emptySetFactory.get();
+            compactCopy.addAll(elements);
+            elements = compactCopy;
+            peakSizeSinceShrink = size();
         }
         return isRemoved;
     }
 
     @Override
     public void clear() {
-        elements = factory.get();
-        peakSize = 0;
+        elements = emptySetFactory.get();
+        peakSizeSinceShrink = 0;
     }
 
     @Override

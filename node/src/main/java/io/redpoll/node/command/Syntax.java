@@ -37,31 +37,31 @@ public final class Syntax {
             Map.entry("unix-time-milliseconds", ArgumentType.UNIX_TIME));
 
     private static final Pattern TOKEN_PATTERN = Pattern.compile("\\.\\.\\.|[\\[\\]<>|]|[^\\s\\[\\]<>|]+");
-    private static final Pattern NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_.-]*(\\|[a-z][a-z0-9_-]*)?");
+    private static final Pattern COMMAND_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9_.-]*(\\|[a-z][a-z0-9_-]*)?");
 
     private static final Pattern ARGUMENT_PATTERN = Pattern.compile("[a-z][a-z0-9_-]*(:[a-z-]+)?");
-    private static final Pattern COUNT_PATTERN = Pattern.compile("\\bcount\\b");
+    private static final Pattern COUNT_ARGUMENT_PATTERN = Pattern.compile("\\bcount\\b");
 
-    private final String text;
-    private final String name;
+    private final String syntaxText;
+    private final String commandName;
     private final List<String> tokens = new ArrayList<>();
     private int nextTokenIndex;
 
     private final List<Argument> arguments;
     private final int arity;
     private final KeyLayout keyLayout;
-    private final boolean takesCount;
+    private final boolean hasCountArgument;
 
     /// @throws IllegalArgumentException if the text does not have the format described above; the message says what is
     ///     wrong
-    public Syntax(String text) {
-        this.text = text;
-        int end = text.indexOf(' ');
-        this.name = end < 0 ? text : text.substring(0, end);
-        if (!NAME_PATTERN.matcher(name).matches()) {
+    public Syntax(String syntaxText) {
+        this.syntaxText = syntaxText;
+        int nameEndOffset = syntaxText.indexOf(' ');
+        this.commandName = nameEndOffset < 0 ? syntaxText : syntaxText.substring(0, nameEndOffset);
+        if (!COMMAND_NAME_PATTERN.matcher(commandName).matches()) {
             throw syntaxError("the name is not valid");
         }
-        var matcher = TOKEN_PATTERN.matcher(text).region(name.length(), text.length());
+        var matcher = TOKEN_PATTERN.matcher(syntaxText).region(commandName.length(), syntaxText.length());
         while (matcher.find()) {
             tokens.add(matcher.group());
         }
@@ -70,15 +70,15 @@ public final class Syntax {
             throw syntaxError("'" + tokens.get(nextTokenIndex) + "' closes nothing");
         }
         int wordsMin = nameWordCount()
-                + arguments.stream().mapToInt(Argument::wordsMin).sum();
+                + arguments.stream().mapToInt(Argument::wordCountMin).sum();
         this.arity = arguments.stream().allMatch(Argument::hasFixedWordCount) ? wordsMin : -wordsMin;
         this.keyLayout = KeyLayout.of(arguments, nameWordCount());
-        this.takesCount = COUNT_PATTERN.matcher(argumentsHint()).find();
+        this.hasCountArgument = COUNT_ARGUMENT_PATTERN.matcher(argumentsHint()).find();
     }
 
     /// The command's name in lower case; `config|get` for a subcommand.
-    public String name() {
-        return name;
+    public String commandName() {
+        return commandName;
     }
 
     /// The number of arguments, including the name. A negative value −n means at least n.
@@ -88,17 +88,17 @@ public final class Syntax {
 
     /// The syntax after the name, for people: `redis-cli` and COMMAND HELP show it.
     public String argumentsHint() {
-        return text.substring(name.length()).strip().replaceAll(":[a-z-]+", "");
+        return syntaxText.substring(commandName.length()).strip().replaceAll(":[a-z-]+", "");
     }
 
     /// Whether the syntax has an argument named `count`.
-    public boolean takesCount() {
-        return takesCount;
+    public boolean hasCountArgument() {
+        return hasCountArgument;
     }
 
     /// Whether the last argument may be a count without a word before it, as in LPOP.
-    public boolean endsWithCount() {
-        return text.endsWith(" [count]");
+    public boolean endsWithOptionalCount() {
+        return syntaxText.endsWith(" [count]");
     }
 
     List<Argument> arguments() {
@@ -111,68 +111,71 @@ public final class Syntax {
 
     /// How many words the name has: 2 for a subcommand, else 1.
     int nameWordCount() {
-        return name.indexOf('|') < 0 ? 1 : 2;
+        return commandName.indexOf('|') < 0 ? 1 : 2;
     }
 
-    /// Reads arguments up to a closing bracket, or to a bar if `inBrackets`, or to the end.
-    private List<Argument> readSequence(boolean inBrackets) {
-        var found = new ArrayList<Argument>();
+    /// Reads arguments up to a closing bracket, or to a bar if `isInBrackets`, or to the end.
+    private List<Argument> readSequence(boolean isInBrackets) {
+        var parsedArguments = new ArrayList<Argument>();
         while (nextTokenIndex < tokens.size()) {
             var token = tokens.get(nextTokenIndex);
-            if (token.equals("]") || token.equals(">") || token.equals("...") || (inBrackets && token.equals("|"))) {
+            if (token.equals("]") || token.equals(">") || token.equals("...") || (isInBrackets && token.equals("|"))) {
                 break;
             }
             nextTokenIndex++;
             if (token.equals("[")) {
-                readOptional(found);
+                readOptional(parsedArguments);
             } else if (token.equals("<")) {
-                found.add(oneOf(readAlternatives(">")));
+                parsedArguments.add(oneOf(readAlternatives(">")));
             } else if (token.equals("|")) {
                 throw syntaxError("a bar stands alone");
             } else if (isKeyword(token)) {
-                found.add(readKeywordArguments(token));
+                parsedArguments.add(readKeywordArguments(token));
             } else {
-                found.add(parseArgument(token));
+                parsedArguments.add(parseArgument(token));
             }
-            if (!inBrackets && isNextToken("|")) {
-                readUnbracketedChoice(found);
+            if (!isInBrackets && isNextToken("|")) {
+                readUnbracketedChoice(parsedArguments);
             }
         }
-        return found;
+        return parsedArguments;
     }
 
     /// Reads the rest of `[ … ]` and adds it as an optional argument. If it repeats the preceding arguments, marks
     /// those as repeatable instead.
-    private void readOptional(List<Argument> found) {
+    private void readOptional(List<Argument> parsedArguments) {
         var choices = readAlternatives("]");
         boolean repeats = tokens.get(nextTokenIndex - 2).equals("...");
-        if (repeats && choices.size() == 1 && tryMergeRepetition(found, choices.getFirst())) {
+        if (repeats && choices.size() == 1 && tryMergeRepetition(parsedArguments, choices.getFirst())) {
             return;
         }
         var choice = oneOf(choices).asOptional();
-        found.add(repeats ? choice.asMultiple(choice.token() != null) : choice);
+        parsedArguments.add(repeats ? choice.asMultiple(choice.keyword() != null) : choice);
     }
 
-    /// If `repeated` equals the arguments that were read last, merges both into one repeatable argument and
-    /// returns true. The keyword need not be repeated, as in `WEIGHTS weight [weight ...]`.
-    private static boolean tryMergeRepetition(List<Argument> found, List<Argument> repeated) {
-        if (found.isEmpty()) {
+    /// If `repeatedArguments` equals the arguments that were read last, merges both into one repeatable argument
+    /// and returns true. The keyword need not be repeated, as in `WEIGHTS weight [weight ...]`.
+    private static boolean tryMergeRepetition(List<Argument> parsedArguments, List<Argument> repeatedArguments) {
+        if (parsedArguments.isEmpty()) {
             return false;
         }
-        var last = found.getLast();
-        if (repeated.size() == 1
-                && last.token() != null
-                && last.withKeyword(null).equals(repeated.getFirst())) {
-            found.set(found.size() - 1, last.asMultiple(false));
+        var last = parsedArguments.getLast();
+        if (repeatedArguments.size() == 1
+                && last.keyword() != null
+                && last.withKeyword(null).equals(repeatedArguments.getFirst())) {
+            parsedArguments.set(parsedArguments.size() - 1, last.asMultiple(false));
             return true;
         }
-        int begin = found.size() - repeated.size();
-        if (begin < 0 || !found.subList(begin, found.size()).equals(repeated)) {
+        int firstRepeatedIndex = parsedArguments.size() - repeatedArguments.size();
+        if (firstRepeatedIndex < 0
+                || !parsedArguments
+                        .subList(firstRepeatedIndex, parsedArguments.size())
+                        .equals(repeatedArguments)) {
             return false;
         }
-        found.subList(begin, found.size()).clear();
-        var one = blockOf(repeated);
-        found.add(one.asMultiple(one.token() != null));
+        parsedArguments.subList(firstRepeatedIndex, parsedArguments.size()).clear();
+        var repeatedBlock = blockOf(repeatedArguments);
+        parsedArguments.add(repeatedBlock.asMultiple(repeatedBlock.keyword() != null));
         return true;
     }
 
@@ -193,8 +196,8 @@ public final class Syntax {
     }
 
     /// `A|B|C` outside brackets: joins the words after the bars to the argument read last.
-    private void readUnbracketedChoice(List<Argument> found) {
-        var choices = new ArrayList<>(List.of(found.removeLast()));
+    private void readUnbracketedChoice(List<Argument> parsedArguments) {
+        var choices = new ArrayList<>(List.of(parsedArguments.removeLast()));
         while (tryConsume("|")) {
             if (nextTokenIndex == tokens.size()) {
                 throw syntaxError("it ends with a bar");
@@ -202,7 +205,7 @@ public final class Syntax {
             var token = tokens.get(nextTokenIndex++);
             choices.add(isKeyword(token) ? Argument.pureToken(token) : parseArgument(token));
         }
-        found.add(Argument.group(ArgumentType.ONEOF, choices));
+        parsedArguments.add(Argument.group(ArgumentType.ONEOF, choices));
     }
 
     private static Argument oneOf(List<List<Argument>> choices) {
@@ -215,29 +218,31 @@ public final class Syntax {
     }
 
     /// Reads the arguments that belong to a keyword.
-    private Argument readKeywordArguments(String word) {
-        var own = new ArrayList<Argument>();
+    private Argument readKeywordArguments(String keyword) {
+        var keywordArguments = new ArrayList<Argument>();
         while (nextTokenIndex < tokens.size() && isArgumentName(tokens.get(nextTokenIndex))) {
-            own.add(parseArgument(tokens.get(nextTokenIndex++)));
+            keywordArguments.add(parseArgument(tokens.get(nextTokenIndex++)));
         }
-        return own.isEmpty() ? Argument.pureToken(word) : blockOf(own).withKeyword(word);
+        return keywordArguments.isEmpty()
+                ? Argument.pureToken(keyword)
+                : blockOf(keywordArguments).withKeyword(keyword);
     }
 
     private Argument parseArgument(String token) {
         if (!ARGUMENT_PATTERN.matcher(token).matches()) {
             throw syntaxError("'" + token + "' is neither an argument nor a word");
         }
-        int colon = token.indexOf(':');
-        if (colon < 0) {
-            return Argument.plain(token, TYPE_BY_ARGUMENT_NAME.getOrDefault(token, ArgumentType.STRING));
+        int colonIndex = token.indexOf(':');
+        if (colonIndex < 0) {
+            return Argument.ofNameAndType(token, TYPE_BY_ARGUMENT_NAME.getOrDefault(token, ArgumentType.STRING));
         }
-        var type = token.substring(colon + 1);
-        for (var known : ArgumentType.values()) {
-            if (known.protocolName().equals(type)) {
-                return Argument.plain(token.substring(0, colon), known);
+        var typeName = token.substring(colonIndex + 1);
+        for (var argumentType : ArgumentType.values()) {
+            if (argumentType.protocolName().equals(typeName)) {
+                return Argument.ofNameAndType(token.substring(0, colonIndex), argumentType);
             }
         }
-        throw syntaxError("'" + type + "' is not a type");
+        throw syntaxError("'" + typeName + "' is not a type");
     }
 
     private static boolean isArgumentName(String token) {
@@ -261,11 +266,11 @@ public final class Syntax {
     }
 
     private IllegalArgumentException syntaxError(String reason) {
-        return new IllegalArgumentException("syntax of a command: " + reason + ": " + text);
+        return new IllegalArgumentException("syntax of a command: " + reason + ": " + syntaxText);
     }
 
     @Override
     public String toString() {
-        return text;
+        return syntaxText;
     }
 }

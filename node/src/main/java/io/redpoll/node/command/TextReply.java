@@ -10,16 +10,16 @@ public final class TextReply {
 
     /// Replies with a verbatim string.
     ///
-    /// @param content adds the text with [RespWriter#rawBytes(byte[])]
+    /// @param writeContent adds the text with [RespWriter#rawBytes(byte[])]
     /// @throws CommandException if the process has no room for the text
-    public static void send(Call call, Consumer<RespWriter> content) {
-        var text = new RespWriter(ByteBufAllocator.DEFAULT);
-        text.setGrowthCheck(bytes -> call.memory().requireRoom(2 * bytes));
+    public static void send(Call call, Consumer<RespWriter> writeContent) {
+        var textBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
+        textBuffer.setGrowthCheck(bytes -> call.memory().requireOffHeapRoom(2 * bytes));
         try {
-            content.accept(text);
-            call.reply().verbatim("txt", text);
+            writeContent.accept(textBuffer);
+            call.reply().verbatim("txt", textBuffer);
         } finally {
-            text.release();
+            textBuffer.release();
         }
     }
 }

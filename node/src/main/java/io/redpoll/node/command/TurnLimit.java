@@ -10,13 +10,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /// sent something, so it would take minutes if thousands of them sent CLIENT LIST. Calls above the limit wait for a
 /// later turn, and other commands run meanwhile. One for each event loop; safe for any thread.
 public final class TurnLimit {
-    private static final long NS_PER_LOOP_ITERATION_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long COMMAND_NS_PER_ITERATION_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
     /// Shorter calls take about a second together, even if 10,000 clients send them.
-    private static final long IGNORED_CALL_NS_MAX = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final long UNCOUNTED_CALL_NS_MAX = TimeUnit.MICROSECONDS.toNanos(100);
 
     /// Commands on data leave the event loop if they are slow, unless their work is underestimated.
-    private static final long IGNORED_DATA_CALL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long UNCOUNTED_DATA_CALL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
 
     private static final long RETRY_DELAY_MS = 1;
 
@@ -24,23 +24,23 @@ public final class TurnLimit {
     private final Map<Command, AtomicLong> usedNsByCommand = new ConcurrentHashMap<>();
 
     /// Saves most calls the lookup.
-    private volatile boolean isAnyOverLimit;
+    private volatile boolean isAnyCommandOverLimit;
 
     /// Makes the session wait for a later turn if the command has used up its time.
     ///
     /// @return whether the session waits; it then continues with the same request
     public boolean deferIfOverLimit(Session session, Command command) {
-        var used = isAnyOverLimit ? usedNsByCommand.get(command) : null;
-        if (used == null
-                || used.get() <= NS_PER_LOOP_ITERATION_MAX
+        var usedNs = isAnyCommandOverLimit ? usedNsByCommand.get(command) : null;
+        if (usedNs == null
+                || usedNs.get() <= COMMAND_NS_PER_ITERATION_MAX
                 || !session.connection().sharesThread()) {
             return false;
         }
         session.beginWait(() -> {});
         Runnable retry = () -> {
-            usedNsByCommand.remove(command, used); // only the first session of a turn starts a new count
-            updateIsAnyOverLimit();
-            session.wake();
+            usedNsByCommand.remove(command, usedNs); // only the first session of a turn starts a new count
+            updateIsAnyCommandOverLimit();
+            session.endWaitAndResume();
         };
         session.connection().schedule(retry, RETRY_DELAY_MS);
         return true;
@@ -48,14 +48,14 @@ public final class TurnLimit {
 
     /// Counts a call that has ended or was refused.
     public void recordElapsedTime(Session session, Command command, long elapsedNs) {
-        if (elapsedNs > IGNORED_CALL_NS_MAX
-                && (elapsedNs > IGNORED_DATA_CALL_NS_MAX || mayBlockLoop(command))
+        if (elapsedNs > UNCOUNTED_CALL_NS_MAX
+                && (elapsedNs > UNCOUNTED_DATA_CALL_NS_MAX || mayBlockLoop(command))
                 && session.connection().sharesThread()
                 && usedNsByCommand
                                 .computeIfAbsent(command, _ -> new AtomicLong())
                                 .addAndGet(elapsedNs)
-                        > NS_PER_LOOP_ITERATION_MAX) {
-            updateIsAnyOverLimit();
+                        > COMMAND_NS_PER_ITERATION_MAX) {
+            updateIsAnyCommandOverLimit();
         }
     }
 
@@ -66,7 +66,8 @@ public final class TurnLimit {
         return (!command.replyDependsOnData() || command.group() == Group.TRANSACTIONS) && !isFast;
     }
 
-    private synchronized void updateIsAnyOverLimit() {
-        isAnyOverLimit = usedNsByCommand.values().stream().anyMatch(used -> used.get() > NS_PER_LOOP_ITERATION_MAX);
+    private synchronized void updateIsAnyCommandOverLimit() {
+        isAnyCommandOverLimit =
+                usedNsByCommand.values().stream().anyMatch(used -> used.get() > COMMAND_NS_PER_ITERATION_MAX);
     }
 }

@@ -41,18 +41,18 @@ public final class Admission {
         if (!session.isAuthenticated() && !command.has(Flag.NO_AUTH)) {
             return CommandException.NO_AUTH;
         }
-        var forbidden = checkPermissions(
+        var permissionError = checkPermissions(
                 call, session.isInMulti() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL);
-        if (forbidden != null) {
-            return forbidden;
+        if (permissionError != null) {
+            return permissionError;
         }
         if (session.isInMulti() && command.has(Flag.NO_MULTI)) {
             return CommandException.NOT_ALLOWED_IN_MULTI;
         }
         if (session.subscriptions().isSubscriber()) {
-            var refused = checkSubscriber(command, session);
-            if (refused != null) {
-                return refused;
+            var refusalError = checkAllowedWhileSubscribed(command, session);
+            if (refusalError != null) {
+                return refusalError;
             }
         }
         // As in Redis, which treats a monitor as a kind of replica (server.c, processCommand).
@@ -75,30 +75,30 @@ public final class Admission {
         if (state.hasRestriction(ServingState.SCRIPT_BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
             return CommandException.BUSY_SCRIPT;
         }
-        boolean writes = command.isWrite || isExecWithQueuedWrites(command, session);
+        boolean isWrite = command.isWrite || isExecWithQueuedWrites(command, session);
         // As in Redis, PING fails as well, so that health checks notice.
-        if (writes || command.name.equals("ping")) {
-            var refused = checkWriteRestrictions(state.restrictions(), writes);
-            if (refused == CommandException.CLUSTER_READ_ONLY
+        if (isWrite || command.name.equals("ping")) {
+            var refusalError = checkWriteRestrictions(state.restrictions(), isWrite);
+            if (refusalError == CommandException.CLUSTER_READ_ONLY
                     && !state.clusterDownConfig().allowsReadsWhenDown()) {
                 return CommandException.CLUSTER_DOWN;
             }
-            if (refused != null) {
-                return refused;
+            if (refusalError != null) {
+                return refusalError;
             }
         }
         if (state.hasRestriction(ServingState.NO_QUORUM)
                 && command.replyDependsOnData()
-                && session.replyDependencies().isStrict()) {
+                && session.replyDependencies().usesStrictMode()) {
             return CommandException.NO_QUORUM;
         }
         // A node has no role while it loads its files at the start.
         if (state.hasRestriction(ServingState.REPLICA)
                 && !(state.hasRestriction(ServingState.LOADING)
                         && state.masterAddress().isEmpty())) {
-            var refused = checkOnReplica(command, session, state);
-            if (refused != null) {
-                return refused;
+            var refusalError = checkOnReplica(command, session, state);
+            if (refusalError != null) {
+                return refusalError;
             }
         }
         if (command.has(Flag.ALLOW_BUSY) && state.hasRestriction(ServingState.SLOW_COMMAND_RUNNING)) {
@@ -153,14 +153,14 @@ public final class Admission {
         if (state.hasRestriction(ServingState.MASTER_CHANGING)) {
             return Route.RETRY_LATER;
         }
-        var master = state.masterAddress();
-        return session.options().followsRedirects() && !master.isEmpty()
-                ? CommandException.redirect(master)
+        var masterAddress = state.masterAddress();
+        return session.options().followsRedirects() && !masterAddress.isEmpty()
+                ? CommandException.redirect(masterAddress)
                 : command.isWrite ? CommandException.READ_ONLY : null;
     }
 
     /// Refuses ordinary commands of a RESP2 subscriber, which could not distinguish their replies from messages.
-    private static @Nullable CommandException checkSubscriber(Command command, Session session) {
+    private static @Nullable CommandException checkAllowedWhileSubscribed(Command command, Session session) {
         if (session.reply().protocol() >= 3) {
             return null;
         }
@@ -204,8 +204,8 @@ public final class Admission {
 
     /// In strict mode, a master that is about to hand over delays reads, too.
     private static boolean areReadsPaused(int restrictions) {
-        int handOver = ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING;
-        return (restrictions & (handOver | ServingState.REPLICA)) == handOver;
+        int handOverMask = ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING;
+        return (restrictions & (handOverMask | ServingState.REPLICA)) == handOverMask;
     }
 
     private static boolean isExecWithQueuedWrites(Command command, Session session) {
@@ -218,7 +218,7 @@ public final class Admission {
     /// @param hasRoom whether there is memory for writes
     static @Nullable CommandException checkScript(Bounds bounds, ServingState state, boolean hasRoom) {
         var flags = bounds.flags();
-        if (!flags.hasDeclaration()) {
+        if (!flags.areFlagsDeclared()) {
             return null;
         }
         if (flags.noCluster() && state.isClusterEnabled()) {
@@ -237,9 +237,9 @@ public final class Admission {
         if ((restrictions & ServingState.REPLICA) != 0) {
             return CommandException.SCRIPT_WRITES_ON_REPLICA;
         }
-        var refused = checkWriteRestrictions(restrictions, true);
-        if (refused != null) {
-            return refused;
+        var refusalError = checkWriteRestrictions(restrictions, true);
+        if (refusalError != null) {
+            return refusalError;
         }
         return hasRoom || flags.allowOom() ? null : CommandException.SCRIPT_LACKS_ALLOW_OOM;
     }
@@ -249,25 +249,30 @@ public final class Admission {
     /// @param restrictions the restrictions at the time when the script began, so that a change of the node's state
     ///     does not stop it half-way
     /// @param hasRoom whether there is memory for writes, or the script has written already
-    /// @param isExempt whether to allow the command although it is forbidden in scripts (DEBUG
+    /// @param isExemptFromNoScript whether to allow the command although it is forbidden in scripts (DEBUG
     ///     SET-DISABLE-DENY-SCRIPTS)
     static @Nullable CommandException checkScriptCommand(
-            Command command, int argumentCount, Bounds bounds, int restrictions, boolean hasRoom, boolean isExempt) {
+            Command command,
+            int argumentCount,
+            Bounds bounds,
+            int restrictions,
+            boolean hasRoom,
+            boolean isExemptFromNoScript) {
         if (!command.acceptsArgumentCount(argumentCount)) {
             return CommandException.SCRIPT_WRONG_ARITY;
         }
-        if ((command.has(Flag.NOSCRIPT) && !isExempt) || command.has(Flag.CHANGES_CLUSTER)) {
+        if ((command.has(Flag.NOSCRIPT) && !isExemptFromNoScript) || command.has(Flag.CHANGES_CLUSTER)) {
             return CommandException.NOT_ALLOWED_IN_SCRIPT;
         }
         if (bounds.isReadOnly() && (command.isWrite || command.has(Flag.MAY_REPLICATE))) {
             return CommandException.WRITE_FROM_READ_ONLY_SCRIPT;
         }
         if (command.isWrite) {
-            var refused = (restrictions & ServingState.REPLICA) != 0
+            var refusalError = (restrictions & ServingState.REPLICA) != 0
                     ? CommandException.READ_ONLY
                     : checkWriteRestrictions(restrictions, true);
-            if (refused != null) {
-                return refused;
+            if (refusalError != null) {
+                return refusalError;
             }
         }
         if (command.has(Flag.GROWS) && !hasRoom && !bounds.allowsOom()) {

@@ -50,7 +50,7 @@ final class BlockedClientWaker {
     private static final int STREAM_REPLY_DECAY_FACTOR = 10;
 
     /// More than for other commands, because a client that is served later may lose its element to a third one.
-    private static final long EVENT_LOOP_WORK_MAX = 10 * Call.EVENT_LOOP_WORK_MAX;
+    private static final long EVENT_LOOP_WORK_MAX = 10 * Call.EVENT_LOOP_WORK_STEPS_MAX;
 
     /// After this time, a worker thread serves the remaining clients.
     static final long EVENT_LOOP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
@@ -58,25 +58,25 @@ final class BlockedClientWaker {
     /// This many are served first in any case, so that a pause of the process seldom changes who gets an element.
     static final int CLIENTS_BEFORE_OFFLOAD_MIN = 16;
 
-    private final KeyWaits waits;
+    private final KeyWaits keyWaits;
     private final Offloader offloader;
-    private final LongCommands longCommands;
-    private final ServingState state;
+    private final LongCommands longRunningCommands;
+    private final ServingState servingState;
     private final KeysInTransit keysInTransit;
     private final Access access;
     private final HeldSlots heldSlots;
     private final Invalidator invalidator;
-    private final CommandTimer timer;
+    private final CommandTimer commandTimer;
     private final Execution execution;
     private final ReadyKeys readyKeys;
 
-    private final Session session;
-    private final Call call;
+    private final Session retrySession;
+    private final Call retryCall;
     private final RespReader reader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
-    private final RespWriter keyBytes = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final RespWriter selectedKeyBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice selectedKey = new Slice();
-    private boolean hasFoundData;
+    private boolean hasRetryFoundData;
 
     /// Whether the command of a blocked client is running.
     private boolean isRunningBlockedCommand;
@@ -85,53 +85,53 @@ final class BlockedClientWaker {
     private long recentStreamRepliesNs;
 
     /// When this thread last turned to other work; only valid if [#recentStreamRepliesNs] is positive.
-    private long timerPausedAtNs;
+    private long streamTimerPausedAtNs;
 
     /// Whether the held locks were taken while clients could write.
-    private boolean mayWrite;
+    private boolean mayServeWrites;
 
     private boolean mayDeferRetries = true;
 
     /// When [#serveReadyKeys(long)] began, and how many clients it has tried since.
-    private long roundStartedAtNs;
+    private long servingStartedAtNs;
 
-    private int triedClientCount;
+    private int retriedClientCount;
 
     BlockedClientWaker(
-            ServingState state,
-            KeyWaits waits,
+            ServingState servingState,
+            KeyWaits keyWaits,
             KeysInTransit keysInTransit,
-            LongCommands longCommands,
+            LongCommands longRunningCommands,
             Offloader offloader,
             DispatchControl control,
             Access access,
             HeldSlots heldSlots,
             Invalidator invalidator,
-            CommandTimer timer,
+            CommandTimer commandTimer,
             Execution execution,
             ReadyKeys readyKeys) {
-        this.waits = waits;
+        this.keyWaits = keyWaits;
         this.offloader = offloader;
-        this.longCommands = longCommands;
-        this.state = state;
+        this.longRunningCommands = longRunningCommands;
+        this.servingState = servingState;
         this.keysInTransit = keysInTransit;
         this.access = access;
         this.heldSlots = heldSlots;
         this.invalidator = invalidator;
-        this.timer = timer;
+        this.commandTimer = commandTimer;
         this.execution = execution;
         this.readyKeys = readyKeys;
-        this.session = Session.withoutClient(
+        this.retrySession = Session.withoutClient(
                 Caller.CLIENT, DiscardingConnection.INSTANCE, new RespWriter(ByteBufAllocator.DEFAULT));
-        this.call = new Call(control, access, session, Command.UNKNOWN);
+        this.retryCall = new Call(control, access, retrySession, Command.UNKNOWN);
     }
 
     /// Serves the clients that are blocked on ready keys. On entry, this thread holds either the locks of the command
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serveReadyKeys(long nowMs) {
-        mayWrite = !state.hasRestriction(ServingState.REPLICA | ServingState.LOADING);
-        roundStartedAtNs = System.nanoTime();
-        triedClientCount = 0;
+        mayServeWrites = !servingState.hasRestriction(ServingState.REPLICA | ServingState.LOADING);
+        servingStartedAtNs = System.nanoTime();
+        retriedClientCount = 0;
         resumeStreamReplyTimer();
         for (var queue = readyKeys.poll(); queue != null; queue = readyKeys.poll()) {
             serveClients(queue, nowMs);
@@ -140,15 +140,16 @@ final class BlockedClientWaker {
     }
 
     private void serveClients(KeyWaits.Queue queue, long nowMs) {
-        selectKey(queue);
-        for (var entry = waits.firstEntry(queue); entry != null; entry = waits.nextEntry(entry)) {
-            if (entry.wait.awaitedKeys().valueType() == Type.STREAM && recentStreamRepliesNs > STREAM_REPLY_NS_MAX) {
-                waits.scheduleDelayedRetry(queue);
+        selectKeyOfQueue(queue);
+        for (var entry = keyWaits.firstEntry(queue); entry != null; entry = keyWaits.nextEntry(entry)) {
+            if (entry.wait.awaitedKeys().awaitedTypeCode() == Type.STREAM
+                    && recentStreamRepliesNs > STREAM_REPLY_NS_MAX) {
+                keyWaits.scheduleDelayedRetry(queue);
                 return;
             }
-            if (++triedClientCount > CLIENTS_BEFORE_OFFLOAD_MIN
+            if (++retriedClientCount > CLIENTS_BEFORE_OFFLOAD_MIN
                     && !heldSlots.waitsWithoutTimeout()
-                    && System.nanoTime() - roundStartedAtNs > EVENT_LOOP_NS_MAX) {
+                    && System.nanoTime() - servingStartedAtNs > EVENT_LOOP_NS_MAX) {
                 offloader.serveBlockedClients(queue);
                 return;
             }
@@ -162,29 +163,29 @@ final class BlockedClientWaker {
     private void resumeStreamReplyTimer() {
         if (recentStreamRepliesNs > 0) {
             recentStreamRepliesNs = Math.max(
-                    0, recentStreamRepliesNs - STREAM_REPLY_DECAY_FACTOR * (System.nanoTime() - timerPausedAtNs));
+                    0, recentStreamRepliesNs - STREAM_REPLY_DECAY_FACTOR * (System.nanoTime() - streamTimerPausedAtNs));
         }
     }
 
     private void pauseStreamReplyTimer() {
         if (recentStreamRepliesNs > 0) {
-            timerPausedAtNs = System.nanoTime();
+            streamTimerPausedAtNs = System.nanoTime();
         }
     }
 
     /// Serves one client from a key that it has [deferred][KeyWait#tryDeferRetry]. On entry, this thread holds no
     /// locks.
     void serveDeferredClient(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
-        selectKey(queue);
+        selectKeyOfQueue(queue);
         resumeStreamReplyTimer();
         serveClient(wait, queue, nowMs);
         pauseStreamReplyTimer();
     }
 
-    private void selectKey(KeyWaits.Queue queue) {
-        keyBytes.truncate(0);
-        keyBytes.rawBytes(queue.key);
-        selectedKey.point(keyBytes.address(), keyBytes.size());
+    private void selectKeyOfQueue(KeyWaits.Queue queue) {
+        selectedKeyBuffer.truncate(0);
+        selectedKeyBuffer.rawBytes(queue.key);
+        selectedKey.point(selectedKeyBuffer.address(), selectedKeyBuffer.size());
     }
 
     /// @return false if no further client of the queue can be served now
@@ -194,21 +195,21 @@ final class BlockedClientWaker {
         }
         int type = selectedKeyType(queue.db, nowMs);
         boolean failsWithoutKey = wait.awaitedKeys().failsOnKeyDeletion();
-        if ((failsWithoutKey || type == wait.awaitedKeys().valueType()) && !holdsAllLocksFor(wait)) {
+        if ((failsWithoutKey || type == wait.awaitedKeys().awaitedTypeCode()) && !holdsLocksForAllKeysOf(wait)) {
             if (!tryRelockFor(wait, queue)) {
                 return false;
             }
             type = selectedKeyType(queue.db, nowMs);
         }
-        if (wait.command().isWrite && !mayWrite) {
+        if (wait.command().isWrite && !mayServeWrites) {
             return true; // it is served when writes are no longer stopped
         }
-        if (state.slotMap().stateOf(selectedKey.slot()) == SlotState.MOVED_AWAY) {
+        if (servingState.slotMap().stateOf(selectedKey.slot()) == SlotState.MOVED_AWAY) {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
-        if (type != wait.awaitedKeys().valueType()) {
+        if (type != wait.awaitedKeys().awaitedTypeCode()) {
             if (!failsWithoutKey) {
-                return type != Type.NONE || waits.failsOnDeletion(queue);
+                return type != Type.NONE || keyWaits.hasWaiterFailingOnDeletion(queue);
             }
             var redirect = redirectForMovedKey(wait);
             if (redirect != null) {
@@ -217,7 +218,7 @@ final class BlockedClientWaker {
             }
         }
         try {
-            claimAndRun(wait, queue, nowMs);
+            claimWaitAndRunCommand(wait, queue, nowMs);
             return true;
         } catch (OffloadException tooSlow) {
             offloader.serveBlockedClients(queue);
@@ -231,9 +232,9 @@ final class BlockedClientWaker {
         mayDeferRetries = false;
     }
 
-    /// See [DispatchControl#eventLoopWorkMax()].
+    /// See [DispatchControl#eventLoopWorkStepsMax()].
     long eventLoopWorkMax() {
-        return isRunningBlockedCommand ? EVENT_LOOP_WORK_MAX : Call.EVENT_LOOP_WORK_MAX;
+        return isRunningBlockedCommand ? EVENT_LOOP_WORK_MAX : Call.EVENT_LOOP_WORK_STEPS_MAX;
     }
 
     /// Whether a blocked client's command is running on an event loop, and can start again on a worker thread.
@@ -244,16 +245,16 @@ final class BlockedClientWaker {
     private int selectedKeyType(int db, long nowMs) {
         access.beginCommand(db, nowMs);
         access.setReadCommand(false);
-        access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.WRITES_STOPPED_MASK) == 0);
+        access.setReadsRemoveExpiredKeys((servingState.restrictions() & Admission.WRITES_STOPPED_MASK) == 0);
         return access.keys().type(selectedKey);
     }
 
-    private boolean holdsAllLocksFor(KeyWait wait) {
-        boolean all = heldSlots.holds(selectedKey.slot());
-        for (int slot : wait.otherSlots()) {
-            all &= heldSlots.holds(slot);
+    private boolean holdsLocksForAllKeysOf(KeyWait wait) {
+        boolean holdsAll = heldSlots.holds(selectedKey.slot());
+        for (int slot : wait.nonAwaitedKeySlots()) {
+            holdsAll &= heldSlots.holds(slot);
         }
-        return all;
+        return holdsAll;
     }
 
     /// Releases the held locks and takes the locks that a blocked client's command needs.
@@ -262,23 +263,23 @@ final class BlockedClientWaker {
     ///     slow command that holds a lock ends, or soon if another command holds it
     private boolean tryRelockFor(KeyWait wait, KeyWaits.Queue queue) {
         heldSlots.beginSlotSet();
-        heldSlots.add(selectedKey.slot());
-        for (int slot : wait.otherSlots()) {
-            heldSlots.add(slot);
+        heldSlots.addSlotToLock(selectedKey.slot());
+        for (int slot : wait.nonAwaitedKeySlots()) {
+            heldSlots.addSlotToLock(slot);
         }
         if (!heldSlots.tryLockUnlessSlowCommandHolds()) {
-            longCommands.runAfterNextCommandEnds(waits.postponeRetry(queue));
+            longRunningCommands.runAfterNextCommandEnds(keyWaits.postponeRetry(queue));
             if (!heldSlots.isBlockedBySlowCommand()) {
-                waits.scheduleDelayedRetry(queue);
+                keyWaits.scheduleDelayedRetry(queue);
             }
             return false;
         }
-        mayWrite = !state.hasRestriction(Admission.WRITES_STOPPED_MASK)
-                && !state.slotMap().isFrozen(selectedKey.slot());
+        mayServeWrites = !servingState.hasRestriction(Admission.WRITES_STOPPED_MASK)
+                && !servingState.slotMap().isFrozen(selectedKey.slot());
         return true;
     }
 
-    private void claimAndRun(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
+    private void claimWaitAndRunCommand(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
         var request = wait.claimForCurrentThread(queue);
         if (request == null) {
             return;
@@ -291,10 +292,10 @@ final class BlockedClientWaker {
             failClient(wait, e);
         } finally {
             isRunningBlockedCommand = false;
-            if (wait.releaseClaim(request) && wait.awaitedKeys().valueType() == Type.STREAM) {
+            if (wait.releaseClaim(request) && wait.awaitedKeys().awaitedTypeCode() == Type.STREAM) {
                 recentStreamRepliesNs += System.nanoTime() - beganNs;
             }
-            session.reply().clear();
+            retrySession.reply().clear();
             invalidator.releaseHeldMessages();
         }
     }
@@ -302,28 +303,30 @@ final class BlockedClientWaker {
     private void runBlockedCommand(KeyWait wait, ByteBuf request, long beganNs, long nowMs) {
         requests.clear();
         reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
-        session.reply().setProtocol(wait.respVersion());
-        session.copyContextFrom(wait.session());
-        session.selectDb(wait.db());
-        session.replyDependencies().noteLastWritePosition(0);
-        session.delegation().chargeRepliesTo(wait.session());
-        call.resetForRequest(session, wait.command(), requests, 0);
-        var forbidden = Admission.checkPermissions(call, Authorization.Context.TOPLEVEL);
-        if (forbidden != null) {
-            throw forbidden;
+        retrySession.reply().setProtocol(wait.respVersion());
+        retrySession.copyContextFrom(wait.session());
+        retrySession.selectDb(wait.db());
+        retrySession.replyDependencies().noteLastWritePosition(0);
+        retrySession.delegation().chargeRepliesTo(wait.session());
+        retryCall.resetForRequest(retrySession, wait.command(), requests, 0);
+        var permissionError = Admission.checkPermissions(retryCall, Authorization.Context.TOPLEVEL);
+        if (permissionError != null) {
+            throw permissionError;
         }
-        hasFoundData = false;
+        hasRetryFoundData = false;
         isRunningBlockedCommand = true;
-        execution.run(call, waiting -> retryOnSelectedKey(wait, waiting), commonSlotOf(wait), 0, 0, nowMs);
-        if (hasFoundData) {
+        execution.run(retryCall, waiting -> retryOnSelectedKey(wait, waiting), commonSlotOf(wait), 0, 0, nowMs);
+        if (hasRetryFoundData) {
             if (wait.command().isRead && wait.session().tracksReadKeys()) {
-                invalidator.trackReadKeys(call, wait.session()); // the change that serves it has ended the tracking
+                invalidator.trackReadKeys(
+                        retryCall, wait.session()); // the change that serves it has ended the tracking
             }
-            timer.recordDeferredCallLatency(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
+            commandTimer.recordDeferredCallLatency(
+                    wait.command(), retryCall, wait.session(), System.nanoTime() - beganNs);
             wait.completeWithReply(
-                    session.reply().takeBuffer(),
-                    session.replyDependencies().lastWritePosition(),
-                    state.masterGeneration());
+                    retrySession.reply().takeBuffer(),
+                    retrySession.replyDependencies().lastWritePosition(),
+                    servingState.masterGeneration());
         } else {
             wait.onRetryFoundNothing();
         }
@@ -332,34 +335,35 @@ final class BlockedClientWaker {
     /// The redirect for a key that is missing because it has moved to another shard, not because it was deleted; null
     /// if it has not moved.
     private @Nullable CommandException redirectForMovedKey(KeyWait wait) {
-        var slots = state.slotMap();
-        return slots.stateOf(selectedKey.slot()).isMovingKeyByKey() && !keysInTransit.isInDoubt(wait.db(), selectedKey)
-                ? Route.checkMovingKeys(selectedKey.slot(), wait.command(), wait.session(), state, slots, 0, 1)
+        var slotMap = servingState.slotMap();
+        return slotMap.stateOf(selectedKey.slot()).isMovingKeyByKey()
+                        && !keysInTransit.isInDoubt(wait.db(), selectedKey)
+                ? Route.checkMovingKeys(selectedKey.slot(), wait.command(), wait.session(), servingState, slotMap, 0, 1)
                 : null;
     }
 
-    private void retryOnSelectedKey(KeyWait wait, Call waiting) {
+    private void retryOnSelectedKey(KeyWait wait, Call blockedCall) {
         // One change may serve thousands of clients. Their limits apply only when the replies reach their event loops.
-        waiting.memory().requireRoom(0);
-        if (waits.undeliveredReplyBytes.get() > UNDELIVERED_REPLY_BYTES_MAX) {
-            session.requireOffHeapRoom(0);
+        blockedCall.memory().requireOffHeapRoom(0);
+        if (keyWaits.undeliveredReplyBytes.get() > UNDELIVERED_REPLY_BYTES_MAX) {
+            retrySession.requireOffHeapRoom(0);
         }
-        int at = wait.awaitedKeys().firstKeyIndex();
-        while (!waiting.at(at).sameAs(selectedKey)) {
-            at++;
+        int keyIndex = wait.awaitedKeys().firstKeyIndex();
+        while (!blockedCall.at(keyIndex).sameAs(selectedKey)) {
+            keyIndex++;
         }
-        hasFoundData = wait.awaitedKeys().retry().tryServe(waiting, waiting.at(at));
+        hasRetryFoundData = wait.awaitedKeys().retryAction().tryServe(blockedCall, blockedCall.at(keyIndex));
     }
 
     private void failClient(KeyWait wait, CommandException error) {
-        wait.fail(error, state.masterGeneration());
-        timer.countFailure(wait.command());
+        wait.fail(error, servingState.masterGeneration());
+        commandTimer.countFailure(wait.command());
     }
 
     private int commonSlotOf(KeyWait wait) {
         int slot = selectedKey.slot();
-        for (int other : wait.otherSlots()) {
-            slot = other == slot ? slot : Frame.NO_SLOT;
+        for (int otherSlot : wait.nonAwaitedKeySlots()) {
+            slot = otherSlot == slot ? slot : Frame.NO_SLOT;
         }
         return slot;
     }

@@ -39,7 +39,7 @@ final class CommandJournaller {
     private final RespWriter commandBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final RespWriter transactionBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
     private final MemoryReservation transactionReservation = new MemoryReservation(MemoryCeiling.PROCESS);
-    private long bytesReservedForCopy;
+    private long bytesReservedForJournalCopy;
     private boolean isInTransaction;
     private int transactionDb;
     private int selectedDb;
@@ -58,25 +58,26 @@ final class CommandJournaller {
 
     /// Records a call that changed something.
     ///
-    /// @param address the address of the request as received in RESP; 0 for an inline command
+    /// @param requestAddress the address of the request as received in RESP; 0 for an inline command
     /// @return the position of the record's end; 0 if nothing was appended (yet)
-    long recordCall(Call call, int db, int slot, long address, int length) {
+    long journalCall(Call call, int db, int slot, long requestAddress, int requestBytes) {
         if (call.skipsJournal() || !journal.isRecording()) {
             return 0;
         }
         if (call.journalledCommandCount() > 0) {
-            var record = call.journalRecord();
+            var journalRecord = call.journalRecord();
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
-            boolean fits = !call.cannotBeRefused() || call.dataAccess().tryMakeRoomForMasterData(2L * record.size());
-            return fits ? appendAndClear(db, slot, call.journalledCommandCount(), record) : 0;
+            boolean hasRoom =
+                    !call.cannotBeRefused() || call.dataAccess().tryMakeRoomForMasterData(2L * journalRecord.size());
+            return hasRoom ? appendAndClear(db, slot, call.journalledCommandCount(), journalRecord) : 0;
         }
-        return address == 0 || call.command().isRenamed()
-                ? recordArguments(call, db, slot)
-                : append(db, slot, 1, address, length);
+        return requestAddress == 0 || call.command().isRenamed()
+                ? journalArguments(call, db, slot)
+                : append(db, slot, 1, requestAddress, requestBytes);
     }
 
-    private long recordArguments(Call call, int db, int slot) {
+    private long journalArguments(Call call, int db, int slot) {
         commandBuffer.clear();
         commandBuffer.array(call.count());
         for (int i = 0; i < call.count(); i++) {
@@ -94,42 +95,47 @@ final class CommandJournaller {
     /// That would also stop each start that replays it. A call without keys keeps its usual record.
     ///
     /// @param isLocked other keys are left out
-    /// @return the same as [#recordCall]
-    long recordKeyContents(
-            Call call, CommandException failure, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot) {
+    /// @return the same as [#journalCall]
+    long journalKeyContents(
+            Call call,
+            CommandException failure,
+            KeyPositions keyPositions,
+            Predicate<Slice> isLocked,
+            int db,
+            int slot) {
         if (!journal.isRecording()) {
             return 0;
         }
-        if (keys.count() == 0) {
+        if (keyPositions.count() == 0) {
             call.dropIncompleteJournalCommand();
-            return recordCall(call, db, slot, 0, 0);
+            return journalCall(call, db, slot, 0, 0);
         }
-        var copy = new RespWriter(ByteBufAllocator.DEFAULT);
-        try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            copy.setGrowthCheck(bytes -> {
+        var rebuildCommands = new RespWriter(ByteBufAllocator.DEFAULT);
+        try (var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            rebuildCommands.setGrowthCheck(bytes -> {
                 if (transactionBuffer.size() + bytes > transactionBytesMax
-                        || !room.releaseAndTryReserve(COPIES_PER_RECORD * bytes)) {
+                        || !reservation.releaseAndTryReserve(COPIES_PER_RECORD * bytes)) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
             });
-            for (int i = 0; i < keys.count(); i++) {
-                var key = call.at(keys.positionOf(i));
+            for (int i = 0; i < keyPositions.count(); i++) {
+                var key = call.at(keyPositions.positionOf(i));
                 if (isLocked.test(key)) {
-                    copy.array(2);
-                    copy.bulk(JournalKeywords.DEL);
-                    copy.bulk(key);
-                    call.dataAccess().keys().exportKey(key, new KeyCommandWriter(copy));
+                    rebuildCommands.array(2);
+                    rebuildCommands.bulk(JournalKeywords.DEL);
+                    rebuildCommands.bulk(key);
+                    call.dataAccess().keys().exportKey(key, new KeyCommandWriter(rebuildCommands));
                 }
             }
-            return append(db, slot, 2, copy.address(), copy.size());
+            return append(db, slot, 2, rebuildCommands.address(), rebuildCommands.size());
         } catch (CommandException tooLarge) {
             LOG.log(
                     Level.SEVERE,
                     "Command {0} has failed half-way, and its keys are too large to be copied to the journal. Replicas and the append-only file may have other values for them, until a full resynchronization and BGREWRITEAOF",
                     call.command());
-            return failure == CommandException.INTERNAL_ERROR ? 0 : recordArguments(call, db, slot);
+            return failure == CommandException.INTERNAL_ERROR ? 0 : journalArguments(call, db, slot);
         } finally {
-            copy.release();
+            rebuildCommands.release();
         }
     }
 
@@ -161,7 +167,7 @@ final class CommandJournaller {
     }
 
     /// Records that bytes of a string were overwritten.
-    void recordSetRange(int db, Slice key, int offset, Slice bytes) {
+    void journalSetRange(int db, Slice key, int offset, Slice bytes) {
         if (!journal.isRecording()) {
             return;
         }
@@ -175,12 +181,12 @@ final class CommandJournaller {
     }
 
     /// Frees the source before a group with a SELECT is copied, so that at most two copies exist at a time.
-    private long appendAndClear(int db, int slot, int commandCount, RespWriter source) {
+    private long appendAndClear(int db, int slot, int commandCount, RespWriter commands) {
         if (!isInTransaction && db > Frame.DB_MAX) {
-            return appendAsTransaction(() -> appendAndClear(db, slot, commandCount, source));
+            return appendAsTransaction(() -> appendAndClear(db, slot, commandCount, commands));
         }
-        long position = append(db, slot, commandCount, source.address(), source.size());
-        source.clear();
+        long position = append(db, slot, commandCount, commands.address(), commands.size());
+        commands.clear();
         return position;
     }
 
@@ -205,7 +211,7 @@ final class CommandJournaller {
         }
         appendSelectIfNeeded(db);
         transactionBuffer.raw(address, length);
-        if (transactionBuffer.size() - bytesReservedForCopy >= RESERVATION_INCREMENT_BYTES) {
+        if (transactionBuffer.size() - bytesReservedForJournalCopy >= RESERVATION_INCREMENT_BYTES) {
             reserveMemoryForCopy(transactionBuffer.size());
         }
         groupCount += commandCount;
@@ -213,10 +219,10 @@ final class CommandJournaller {
     }
 
     /// Discards the group after a failure, because later records would be lost in it.
-    private long appendAsTransaction(Runnable appending) {
+    private long appendAsTransaction(Runnable appendTask) {
         beginTransaction();
         try {
-            appending.run();
+            appendTask.run();
             return endTransaction();
         } finally {
             isInTransaction = false;
@@ -226,9 +232,9 @@ final class CommandJournaller {
 
     /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.
     private void reserveMemoryForCopy(long totalBytes) {
-        if (totalBytes != bytesReservedForCopy) {
-            MemoryCeiling.PROCESS.addPromisedBytes(totalBytes - bytesReservedForCopy);
-            bytesReservedForCopy = totalBytes;
+        if (totalBytes != bytesReservedForJournalCopy) {
+            MemoryCeiling.PROCESS.addPromisedBytes(totalBytes - bytesReservedForJournalCopy);
+            bytesReservedForJournalCopy = totalBytes;
         }
     }
 
@@ -279,7 +285,8 @@ final class CommandJournaller {
     /// @return position of its end; 0 if nothing was changed
     long endTransaction() {
         isInTransaction = false;
-        transactionReservation.forceGrowTo(bytesReservedForCopy); // keeps other clients from the room during the copy
+        transactionReservation.forceGrowTo(
+                bytesReservedForJournalCopy); // keeps other clients from the room during the copy
         reserveMemoryForCopy(0);
         try (transactionReservation) {
             long position = groupCount == 0

@@ -21,7 +21,7 @@ public final class CommandLogs {
     private static final int LOGGED_ARGUMENTS_MAX = 32;
     private static final int LOGGED_ARGUMENT_BYTES_MAX = 128;
 
-    private static final byte[] REDACTED = "(redacted)".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] REDACTED_PLACEHOLDER = "(redacted)".getBytes(StandardCharsets.US_ASCII);
 
     /// Commands that were slow.
     public final CommandLog slowLog = new CommandLog();
@@ -38,7 +38,7 @@ public final class CommandLogs {
     public final AtomicReference<@Nullable HotKeys> hotKeySearch = new AtomicReference<>();
 
     private final Clock clock;
-    private volatile Limits limits = Limits.NONE;
+    private volatile Limits logLimits = Limits.NONE;
     private final AuditLog auditLog;
 
     public CommandLogs(Clock clock, AuditLog auditLog) {
@@ -48,7 +48,7 @@ public final class CommandLogs {
     }
 
     public void configure(MonitoringConfig settings) {
-        limits = Limits.of(settings);
+        logLimits = Limits.of(settings);
         latencyEvents.setThresholdMs(settings.latencyMonitorThresholdMs());
     }
 
@@ -59,8 +59,8 @@ public final class CommandLogs {
         }
     }
 
-    Limits limits() {
-        return limits;
+    Limits logLimits() {
+        return logLimits;
     }
 
     /// The search for hot keys that is running, or null.
@@ -111,11 +111,11 @@ public final class CommandLogs {
     /// Adds the call to a log.
     ///
     /// @param session the client's session
-    /// @param amount the duration in microseconds, or the size in bytes
-    void addEntry(CommandLog log, Call call, Session session, long amount, long entriesMax) {
+    /// @param durationOrBytes the duration in microseconds, or the size in bytes
+    void addEntry(CommandLog log, Call call, Session session, long durationOrBytes, long entriesMax) {
         log.add(
                 clock.nowMs() / 1000,
-                amount,
+                durationOrBytes,
                 argumentsForLog(call),
                 session.connection().remoteAddress(),
                 new String(session.info().name(), StandardCharsets.US_ASCII),
@@ -126,13 +126,13 @@ public final class CommandLogs {
     /// than 32 arguments, 31 are kept. An argument is cut after 128 bytes. A note says how much is missing.
     private static List<byte[]> argumentsForLog(Call call) {
         int count = call.count();
-        int kept = Math.min(count, LOGGED_ARGUMENTS_MAX);
-        var arguments = new ArrayList<byte[]>(kept);
-        for (int i = 0; i < kept; i++) {
-            if (kept < count && i == kept - 1) {
-                arguments.add(ascii("... (" + (count - kept + 1) + " more arguments)"));
+        int loggedCount = Math.min(count, LOGGED_ARGUMENTS_MAX);
+        var arguments = new ArrayList<byte[]>(loggedCount);
+        for (int i = 0; i < loggedCount; i++) {
+            if (loggedCount < count && i == loggedCount - 1) {
+                arguments.add(toAsciiBytes("... (" + (count - loggedCount + 1) + " more arguments)"));
             } else {
-                arguments.add(call.isSecret(i) ? REDACTED : truncateArgument(call, i));
+                arguments.add(call.isSecret(i) ? REDACTED_PLACEHOLDER : truncateArgument(call, i));
             }
         }
         return arguments;
@@ -143,16 +143,16 @@ public final class CommandLogs {
         if (argument.length() <= LOGGED_ARGUMENT_BYTES_MAX) {
             return argument.toBytes();
         }
-        var rest = ascii("... (" + (argument.length() - LOGGED_ARGUMENT_BYTES_MAX) + " more bytes)");
-        var bytes = new byte[LOGGED_ARGUMENT_BYTES_MAX + rest.length];
+        var truncationSuffix = toAsciiBytes("... (" + (argument.length() - LOGGED_ARGUMENT_BYTES_MAX) + " more bytes)");
+        var bytes = new byte[LOGGED_ARGUMENT_BYTES_MAX + truncationSuffix.length];
         for (int i = 0; i < LOGGED_ARGUMENT_BYTES_MAX; i++) {
             bytes[i] = argument.at(i);
         }
-        System.arraycopy(rest, 0, bytes, LOGGED_ARGUMENT_BYTES_MAX, rest.length);
+        System.arraycopy(truncationSuffix, 0, bytes, LOGGED_ARGUMENT_BYTES_MAX, truncationSuffix.length);
         return bytes;
     }
 
-    private static byte[] ascii(String text) {
+    private static byte[] toAsciiBytes(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -2,7 +2,7 @@ package io.redpoll.node.dispatch;
 
 /// The event loop from which a command has moved to a worker thread.
 interface CommandOrigin {
-    ClientLoop loop();
+    ClientLoop clientLoop();
 
     /// Called on the event loop if the command has found nothing, and blocks.
     ///

@@ -28,16 +28,16 @@ final class CommandTimer {
     private static final long QUICK_COMMAND_BYTES_MAX = 4096;
 
     private final LoopCounters counters;
-    private final CommandLogs logs;
+    private final CommandLogs commandLogs;
     private final Monitors monitors;
     private final boolean[] isQuickByCommandId;
-    private final int[] pendingCommandIds = new int[COMMANDS_PER_MEASUREMENT_MAX];
-    private final int[] pendingSlots = new int[COMMANDS_PER_MEASUREMENT_MAX];
+    private final int[] untimedCommandIds = new int[COMMANDS_PER_MEASUREMENT_MAX];
+    private final int[] untimedCommandSlots = new int[COMMANDS_PER_MEASUREMENT_MAX];
     private final KeyPositions keyPositions = new KeyPositions();
-    private int pendingCommandCount;
-    private long pendingBytes;
+    private int untimedCommandCount;
+    private long untimedCommandBytes;
     private long measurementStartNs;
-    private Limits limits = Limits.NONE;
+    private Limits logLimits = Limits.NONE;
 
     /// The search for hot keys that is running; null if there is none.
     private @Nullable HotKeys hotKeySearch;
@@ -48,19 +48,19 @@ final class CommandTimer {
     /// How deeply commands are nested: EXEC and scripts run other commands.
     private int nestingDepth;
 
-    CommandTimer(LoopCounters counters, CommandLogs logs, Monitors monitors, CommandTable table) {
+    CommandTimer(LoopCounters counters, CommandLogs commandLogs, Monitors monitors, CommandTable table) {
         this.counters = counters;
-        this.logs = logs;
+        this.commandLogs = commandLogs;
         this.monitors = monitors;
-        int commands = table.allCommands().size();
-        this.isQuickByCommandId = new boolean[commands];
-        table.allCommands().forEach(command -> isQuickByCommandId[command.id()] = isQuick(command));
-        counters.commandCounters.resize(commands);
+        int commandCount = table.allCommands().size();
+        this.isQuickByCommandId = new boolean[commandCount];
+        table.allCommands().forEach(command -> isQuickByCommandId[command.id()] = isQuickCommand(command));
+        counters.commandCounters.resize(commandCount);
     }
 
     /// Whether the command takes well under a microsecond regardless of the stored data, unless its request or reply is
     /// large.
-    private static boolean isQuick(Command command) {
+    private static boolean isQuickCommand(Command command) {
         return command.hasOneKey()
                 && (command.has(Flag.FAST) || command.group() == Group.STRING)
                 && !command.has(Flag.BLOCKING);
@@ -68,9 +68,9 @@ final class CommandTimer {
 
     /// Called before the first command of a batch.
     void beginBatch() {
-        limits = logs.limits();
+        logLimits = commandLogs.logLimits();
         measurementStartNs = System.nanoTime();
-        hotKeySearch = logs.runningHotKeySearch(measurementStartNs);
+        hotKeySearch = commandLogs.runningHotKeySearch(measurementStartNs);
         slotCounters = counters.slotCounters();
     }
 
@@ -78,7 +78,7 @@ final class CommandTimer {
     ///
     /// @param previousCall the previous call
     void beforeCommand(Command command, @Nullable Call previousCall) {
-        if (pendingCommandCount > 0 && command.id() >= 0 && !isQuickByCommandId[command.id()]) {
+        if (untimedCommandCount > 0 && command.id() >= 0 && !isQuickByCommandId[command.id()]) {
             endMeasurement(previousCall);
         }
     }
@@ -87,42 +87,44 @@ final class CommandTimer {
     ///
     /// @param requestBytes the size of the request
     /// @param replyBytes the size of the reply, in bytes
-    void afterCommand(Command command, Call call, long requestBytes, int replyBytes, boolean failed) {
-        int id = command.id();
-        if (!isQuickByCommandId[id]) {
-            limits = logs.limits(); // read again, because this command may be the CONFIG SET that changes them
+    void afterCommand(Command command, Call call, long requestBytes, int replyBytes, boolean hasFailed) {
+        int commandId = command.id();
+        if (!isQuickByCommandId[commandId]) {
+            logLimits =
+                    commandLogs.logLimits(); // read again, because this command may be the CONFIG SET that changes them
             if (command.has(Flag.ADMIN)) {
-                logs.writeAuditEntry(call);
+                commandLogs.writeAuditEntry(call);
             }
         }
-        if (failed) {
+        if (hasFailed) {
             countFailure(command);
         }
         if (slotCounters != null) {
             int slot = slotOf(command, call);
-            pendingSlots[pendingCommandCount] = slot;
+            untimedCommandSlots[untimedCommandCount] = slot;
             if (slot != Frame.NO_SLOT) {
                 slotCounters.recordTraffic(slot, requestBytes, replyBytes);
             }
         }
-        pendingCommandIds[pendingCommandCount++] = id;
-        pendingBytes += requestBytes + replyBytes;
+        untimedCommandIds[untimedCommandCount++] = commandId;
+        untimedCommandBytes += requestBytes + replyBytes;
         if (hotKeySearch != null) {
             addToHotKeySearch(hotKeySearch, command, call, endMeasurement(call), requestBytes + replyBytes);
-        } else if (!isQuickByCommandId[id]
-                || pendingCommandCount == COMMANDS_PER_MEASUREMENT_MAX
-                || pendingBytes > QUICK_COMMAND_BYTES_MAX
-                || limits.slowLogThresholdNs() < EXACT_TIMING_THRESHOLD_NS) {
+        } else if (!isQuickByCommandId[commandId]
+                || untimedCommandCount == COMMANDS_PER_MEASUREMENT_MAX
+                || untimedCommandBytes > QUICK_COMMAND_BYTES_MAX
+                || logLimits.slowLogThresholdNs() < EXACT_TIMING_THRESHOLD_NS) {
             endMeasurement(call);
         }
-        if (requestBytes >= limits.largeRequestThresholdBytes() || replyBytes >= limits.largeReplyThresholdBytes()) {
+        if (requestBytes >= logLimits.largeRequestThresholdBytes()
+                || replyBytes >= logLimits.largeReplyThresholdBytes()) {
             logIfLarge(command, call, requestBytes, replyBytes);
         }
         if (monitors.hasMonitors() && !command.has(Flag.SKIP_MONITOR)) {
             monitors.broadcast(command, call);
         }
-        if (!isQuickByCommandId[id]) {
-            hotKeySearch = logs.runningHotKeySearch(measurementStartNs);
+        if (!isQuickByCommandId[commandId]) {
+            hotKeySearch = commandLogs.runningHotKeySearch(measurementStartNs);
         }
     }
 
@@ -133,7 +135,7 @@ final class CommandTimer {
             return Frame.NO_SLOT;
         }
         if (command.hasOneKey()) {
-            return call.at(command.firstKey).slot();
+            return call.at(command.firstKeyIndex).slot();
         }
         command.findKeys(call, keyPositions);
         return keyPositions.count() == 0
@@ -142,26 +144,26 @@ final class CommandTimer {
     }
 
     /// Adds a command's cost to the search for hot keys. A script's cost is attributed to its declared keys.
-    private void addToHotKeySearch(HotKeys search, Command command, Call call, long tookNs, long bytes) {
+    private void addToHotKeySearch(HotKeys search, Command command, Call call, long tookNs, long trafficBytes) {
         if (nestingDepth == 0) {
-            search.recordCommand(tookNs, bytes);
+            search.recordCommand(tookNs, trafficBytes);
         }
         if (!command.hasKeys() || call.session().isScriptSession()) {
             return;
         }
         command.findKeys(call, keyPositions);
-        search.recordKeyCommand(tookNs, bytes, i -> call.at(keyPositions.positionOf(i)), keyPositions.count());
+        search.recordKeyCommand(tookNs, trafficBytes, i -> call.at(keyPositions.positionOf(i)), keyPositions.count());
     }
 
     /// Shows a command to MONITOR clients now, so that it appears before the commands that it runs.
-    void showToMonitors(Call call) {
+    void sendToMonitors(Call call) {
         if (monitors.hasMonitors()) {
             monitors.broadcast(call.command(), call);
         }
     }
 
     /// Called when a blocked command has replied, on the event loop of its client.
-    void countUnblocked(Command command) {
+    void countUnblockedCall(Command command) {
         counters.clearIfStatsWereReset();
         counters.commandCounters.recordCall(command.id(), 0, false);
     }
@@ -174,9 +176,9 @@ final class CommandTimer {
     /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
     void recordDeferredCallLatency(Command command, Call call, Session session, long tookNs) {
         counters.clearIfStatsWereReset();
-        counters.commandCounters.recordDurationOnly(command.id(), tookNs, limits.tracksLatency());
-        if (tookNs >= limits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.addEntry(logs.slowLog, call, session, tookNs / 1000, limits.slowLogEntriesMax());
+        counters.commandCounters.recordDurationOnly(command.id(), tookNs, logLimits.tracksLatency());
+        if (tookNs >= logLimits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            commandLogs.addEntry(commandLogs.slowLog, call, session, tookNs / 1000, logLimits.slowLogEntriesMax());
         }
     }
 
@@ -201,10 +203,10 @@ final class CommandTimer {
 
     /// Called after the last command of a batch.
     ///
-    /// @param last the call of that command
-    void endBatch(@Nullable Call last) {
-        if (pendingCommandCount > 0) {
-            endMeasurement(last);
+    /// @param lastCall the call of that command
+    void endBatch(@Nullable Call lastCall) {
+        if (untimedCommandCount > 0) {
+            endMeasurement(lastCall);
         }
     }
 
@@ -217,7 +219,7 @@ final class CommandTimer {
     ///
     /// @return the current time, by `System.nanoTime()`
     long restartMeasurement() {
-        if (pendingCommandCount > 0) {
+        if (untimedCommandCount > 0) {
             endMeasurement(null);
         } else {
             measurementStartNs = System.nanoTime();
@@ -226,34 +228,35 @@ final class CommandTimer {
     }
 
     /// @return nanoseconds since the measurement began
-    private long endMeasurement(@Nullable Call last) {
-        long now = System.nanoTime();
-        long took = now - measurementStartNs;
-        measurementStartNs = now;
-        int count = pendingCommandCount;
-        long each = count == 1 ? took : took / count;
-        boolean track =
-                limits.tracksLatency() && (last == null || !last.session().isWaiting());
+    private long endMeasurement(@Nullable Call lastCall) {
+        long nowNs = System.nanoTime();
+        long elapsedNs = nowNs - measurementStartNs;
+        measurementStartNs = nowNs;
+        int count = untimedCommandCount;
+        long nsPerCommand = count == 1 ? elapsedNs : elapsedNs / count;
+        boolean tracksLatency = logLimits.tracksLatency()
+                && (lastCall == null || !lastCall.session().isWaiting());
         counters.clearIfStatsWereReset();
         counters.processedCommands += count;
-        boolean isBlocked = last != null && last.session().currentWait() instanceof KeyWait;
+        boolean isBlocked = lastCall != null && lastCall.session().currentWait() instanceof KeyWait;
         for (int i = 0; i < count; i++) {
             if (isBlocked) {
                 counters.commandCounters.recordDurationOnly(
-                        pendingCommandIds[i], each, false); // it counts as a call when the wait is over
+                        untimedCommandIds[i], nsPerCommand, false); // it counts as a call when the wait is over
             } else {
-                counters.commandCounters.recordCall(pendingCommandIds[i], each, track);
+                counters.commandCounters.recordCall(untimedCommandIds[i], nsPerCommand, tracksLatency);
             }
-            if (slotCounters != null && pendingSlots[i] != Frame.NO_SLOT) {
-                slotCounters.recordDuration(pendingSlots[i], each);
+            if (slotCounters != null && untimedCommandSlots[i] != Frame.NO_SLOT) {
+                slotCounters.recordDuration(untimedCommandSlots[i], nsPerCommand);
             }
         }
-        pendingCommandCount = 0;
-        pendingBytes = 0;
-        if (last != null && (took >= limits.slowLogThresholdNs() || took >= limits.latencyThresholdNs())) {
-            logIfSlow(last, took);
+        untimedCommandCount = 0;
+        untimedCommandBytes = 0;
+        if (lastCall != null
+                && (elapsedNs >= logLimits.slowLogThresholdNs() || elapsedNs >= logLimits.latencyThresholdNs())) {
+            logIfSlow(lastCall, elapsedNs);
         }
-        return took;
+        return elapsedNs;
     }
 
     private void logIfSlow(Call call, long tookNs) {
@@ -261,9 +264,10 @@ final class CommandTimer {
             return;
         }
         var command = call.command();
-        logs.latencyEvents.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
-        if (tookNs >= limits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.addEntry(logs.slowLog, call, call.session(), tookNs / 1000, limits.slowLogEntriesMax());
+        commandLogs.latencyEvents.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
+        if (tookNs >= logLimits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            commandLogs.addEntry(
+                    commandLogs.slowLog, call, call.session(), tookNs / 1000, logLimits.slowLogEntriesMax());
         }
     }
 
@@ -271,31 +275,37 @@ final class CommandTimer {
         if (command.has(Flag.SKIP_SLOWLOG)) {
             return;
         }
-        if (requestBytes >= limits.largeRequestThresholdBytes()) {
-            logs.addEntry(logs.largeRequestLog, call, call.session(), requestBytes, limits.largeRequestEntriesMax());
+        if (requestBytes >= logLimits.largeRequestThresholdBytes()) {
+            commandLogs.addEntry(
+                    commandLogs.largeRequestLog,
+                    call,
+                    call.session(),
+                    requestBytes,
+                    logLimits.largeRequestEntriesMax());
         }
-        if (replyBytes >= limits.largeReplyThresholdBytes()) {
-            logs.addEntry(logs.largeReplyLog, call, call.session(), replyBytes, limits.largeReplyEntriesMax());
+        if (replyBytes >= logLimits.largeReplyThresholdBytes()) {
+            commandLogs.addEntry(
+                    commandLogs.largeReplyLog, call, call.session(), replyBytes, logLimits.largeReplyEntriesMax());
         }
     }
 
     /// Called before a command runs other commands, which are counted like all others.
     ///
-    /// @return the value to pass to [#leaveNested]
-    long enterNested() {
+    /// @return the value to pass to [#endNestedCommands]
+    long beginNestedCommands() {
         endBatch(null);
         nestingDepth++;
-        long outerSinceNs = measurementStartNs;
+        long outerStartNs = measurementStartNs;
         restartMeasurement();
-        return outerSinceNs;
+        return outerStartNs;
     }
 
-    /// Called after the inner commands, with the result of [#enterNested]. The measurement of the outer command
-    /// continues and includes them.
+    /// Called after the inner commands, with the result of [#beginNestedCommands]. The measurement of the outer
+    /// command continues and includes them.
     ///
-    /// @param last the call of the last inner command
-    void leaveNested(long outerStartNs, @Nullable Call last) {
-        endBatch(last);
+    /// @param lastCall the call of the last inner command
+    void endNestedCommands(long outerStartNs, @Nullable Call lastCall) {
+        endBatch(lastCall);
         nestingDepth--;
         measurementStartNs = outerStartNs;
     }

@@ -12,33 +12,33 @@ public final class DiskBackPressure {
     private static final Logger LOG = Logger.getLogger(DiskBackPressure.class.getName());
 
     private final Journal journal;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Pauses pauses;
     private final LogThrottle warningThrottle = new LogThrottle(MonotonicClock.SYSTEM);
-    private boolean hasWarned;
+    private boolean wasCongestionLogged;
 
-    public DiskBackPressure(Journal journal, ServingState state, Pauses pauses) {
+    public DiskBackPressure(Journal journal, ServingState servingState, Pauses pauses) {
         this.journal = journal;
-        this.state = state;
+        this.servingState = servingState;
         this.pauses = pauses;
     }
 
     /// Called when [FileProgress#isLaggingTooFar()] has changed.
     public synchronized void onCongestionChanged() {
-        boolean isBehind = journal.file().isLaggingTooFar();
-        if (isBehind == state.hasRestriction(ServingState.AOF_LAGGING)) {
+        boolean isDiskBehind = journal.file().isLaggingTooFar();
+        if (isDiskBehind == servingState.hasRestriction(ServingState.AOF_LAGGING)) {
             return;
         }
-        if (isBehind) {
+        if (isDiskBehind) {
             pauses.beginPause(ServingState.AOF_LAGGING);
-            hasWarned = warningThrottle.tryAcquire();
+            wasCongestionLogged = warningThrottle.tryAcquire();
             LOG.log(
-                    hasWarned ? Level.WARNING : Level.FINE,
+                    wasCongestionLogged ? Level.WARNING : Level.FINE,
                     "The disk is too slow: {0} MB are not written yet, and clients'' writes wait for that",
                     Long.toString(journal.file().unwrittenBytes() >> 20));
         } else {
             pauses.endPause(ServingState.AOF_LAGGING);
-            LOG.log(hasWarned ? Level.INFO : Level.FINE, "The disk has caught up, writes continue");
+            LOG.log(wasCongestionLogged ? Level.INFO : Level.FINE, "The disk has caught up, writes continue");
         }
     }
 }

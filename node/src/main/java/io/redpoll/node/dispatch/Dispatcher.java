@@ -69,27 +69,27 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Ignores `rename-command`.
     private final CommandFinder originalNameFinder;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Invalidator invalidator;
     private final Pauses pauses;
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
     private final Evictions evictions;
     private final Notifications notifications;
     private final Offloader offloader;
     private final Clock clock;
-    private final Counters allCounters;
-    private final CommandTimer timer;
+    private final Counters nodeCounters;
+    private final CommandTimer commandTimer;
 
     private final Access access;
     private final HeldSlots heldSlots;
     private final LoopHandoff loopHandoff;
     private final ReadyKeys readyKeys;
     private final Execution execution;
-    private final BlockedClientWaker waker;
+    private final BlockedClientWaker blockedClientWaker;
     private final DispatcherServices services;
     private final SessionWatches sessionWatches;
-    private final TransactionDispatcher transactions;
+    private final TransactionDispatcher transactionDispatcher;
     private final Router router;
     private final MemoryBackPressure memoryBackPressure;
     private final TurnLimit turnLimit = new TurnLimit();
@@ -97,9 +97,9 @@ public final class Dispatcher implements Runner, ClientLoop {
     private @Nullable Call currentCall;
 
     /// Null except on a worker thread, while it runs a client's command.
-    private @Nullable CommandOrigin origin;
+    private @Nullable CommandOrigin commandOrigin;
 
-    private boolean isExecuting;
+    private boolean hasPassedAdmission;
 
     /// Whether there was enough memory for the current command's writes, as far as can be known before it runs.
     private boolean hasMemoryForWrites;
@@ -125,54 +125,64 @@ public final class Dispatcher implements Runner, ClientLoop {
             Offloader offloader,
             Supplier<Dispatcher> standbyFactory,
             LoopCounters counters) {
-        var table = dependencies.commands().get();
+        var table = dependencies.commandTableSupplier().get();
         var waits = dependencies.keyWaits();
-        var inTransit = dependencies.keysInTransit();
+        var keysInTransit = dependencies.keysInTransit();
         this.commandFinder = new CommandFinder(table, false);
         this.originalNameFinder = new CommandFinder(table, true);
-        this.state = dependencies.state();
+        this.servingState = dependencies.servingState();
         this.keyspace = dependencies.keyspace();
         this.pauses = dependencies.pauses();
-        this.longCommands = dependencies.longCommands();
+        this.longRunningCommands = dependencies.longRunningCommands();
         this.evictions = dependencies.evictions();
         this.notifications = dependencies.observers().notifications();
         this.offloader = offloader;
         this.clock = dependencies.clock();
-        this.allCounters = dependencies.counters();
+        this.nodeCounters = dependencies.counters();
 
         this.readyKeys = new ReadyKeys(waits);
         var notifier = dependencies.observers().newNotifier(readyKeys);
-        this.invalidator = notifier.invalidator();
-        this.timer = new CommandTimer(counters, dependencies.logs(), dependencies.monitors(), table);
+        this.invalidator = notifier.cacheInvalidator();
+        this.commandTimer = new CommandTimer(counters, dependencies.commandLogs(), dependencies.monitors(), table);
         this.access = keyspace.openAccess();
         var journaller = new CommandJournaller(dependencies.journal());
-        this.heldSlots = new HeldSlots(keyspace.locks(), longCommands);
-        this.loopHandoff = new LoopHandoff(longCommands, standbyFactory, heldSlots);
-        var moving = new MovingKeys(access, inTransit);
-        this.router = new Router(state, dependencies.journal(), heldSlots, moving, inTransit);
+        this.heldSlots = new HeldSlots(keyspace.locks(), longRunningCommands);
+        this.loopHandoff = new LoopHandoff(longRunningCommands, standbyFactory, heldSlots);
+        var movingKeys = new MovingKeys(access, keysInTransit);
+        this.router = new Router(servingState, dependencies.journal(), heldSlots, movingKeys, keysInTransit);
         this.memoryBackPressure = new MemoryBackPressure(keyspace.evictionLimit());
         this.execution = new Execution(
-                state, keyspace, notifications, waits, longCommands, access, heldSlots, journaller, notifier, counters);
-        this.sessionWatches = new SessionWatches(state, dependencies.observers().watches(), access, heldSlots);
-        this.transactions = new TransactionDispatcher(
+                servingState,
+                keyspace,
+                notifications,
+                waits,
+                longRunningCommands,
+                access,
+                heldSlots,
+                journaller,
+                notifier,
+                counters);
+        this.sessionWatches =
+                new SessionWatches(servingState, dependencies.observers().watches(), access, heldSlots);
+        this.transactionDispatcher = new TransactionDispatcher(
                 this,
-                state,
+                servingState,
                 notifications,
                 access,
                 heldSlots,
                 router,
                 loopHandoff,
                 journaller,
-                timer,
+                commandTimer,
                 sessionWatches,
-                moving);
-        var scripts = new ScriptDispatcher(
+                movingKeys);
+        var scriptDispatcher = new ScriptDispatcher(
                 this,
-                timer,
-                state,
+                commandTimer,
+                servingState,
                 table,
-                allCounters,
-                longCommands,
+                nodeCounters,
+                longRunningCommands,
                 dependencies.mayScriptsRunDebug(),
                 access,
                 heldSlots,
@@ -180,12 +190,12 @@ public final class Dispatcher implements Runner, ClientLoop {
                 loopHandoff);
         this.services = new DispatcherServices(
                 this,
-                state,
+                servingState,
                 keyspace,
                 waits,
-                allCounters,
+                nodeCounters,
                 dependencies.flushAndSwapCount(),
-                timer,
+                commandTimer,
                 access,
                 journaller,
                 heldSlots,
@@ -193,19 +203,19 @@ public final class Dispatcher implements Runner, ClientLoop {
                 loopHandoff,
                 execution,
                 sessionWatches,
-                transactions,
-                scripts);
-        this.waker = new BlockedClientWaker(
-                state,
+                transactionDispatcher,
+                scriptDispatcher);
+        this.blockedClientWaker = new BlockedClientWaker(
+                servingState,
                 waits,
-                inTransit,
-                longCommands,
+                keysInTransit,
+                longRunningCommands,
                 offloader,
                 services,
                 access,
                 heldSlots,
                 invalidator,
-                timer,
+                commandTimer,
                 execution,
                 readyKeys);
         growBatchArrays(64);
@@ -225,17 +235,17 @@ public final class Dispatcher implements Runner, ClientLoop {
         return loopHandoff;
     }
 
-    BlockedClientWaker waker() {
-        return waker;
+    BlockedClientWaker blockedClientWaker() {
+        return blockedClientWaker;
     }
 
     @Nullable
-    CommandOrigin origin() {
-        return origin;
+    CommandOrigin commandOrigin() {
+        return commandOrigin;
     }
 
-    void setOrigin(@Nullable CommandOrigin newOrigin) {
-        origin = newOrigin;
+    void setCommandOrigin(@Nullable CommandOrigin newOrigin) {
+        commandOrigin = newOrigin;
     }
 
     Access access() {
@@ -249,7 +259,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Makes this dispatcher wait for locks without a time limit. For a thread that serves no other client.
     public void disableLockTimeout() {
-        heldSlots.disableTimeout();
+        heldSlots.disableLockTimeout();
     }
 
     /// Like [#disableLockTimeout()], for a worker thread.
@@ -257,14 +267,14 @@ public final class Dispatcher implements Runner, ClientLoop {
         heldSlots.configureForWorkerThread();
     }
 
-    private void growBatchArrays(int count) {
-        int old = batchFirstKeys.length;
-        batchFirstKeys = java.util.Arrays.copyOf(batchFirstKeys, count);
-        for (int i = old; i < count; i++) {
+    private void growBatchArrays(int capacity) {
+        int oldCapacity = batchFirstKeys.length;
+        batchFirstKeys = java.util.Arrays.copyOf(batchFirstKeys, capacity);
+        for (int i = oldCapacity; i < capacity; i++) {
             batchFirstKeys[i] = new Slice();
         }
-        batchCommands = java.util.Arrays.copyOf(batchCommands, count);
-        prefetchedKeys = java.util.Arrays.copyOf(prefetchedKeys, count);
+        batchCommands = java.util.Arrays.copyOf(batchCommands, capacity);
+        prefetchedKeys = java.util.Arrays.copyOf(prefetchedKeys, capacity);
     }
 
     @Override
@@ -282,33 +292,35 @@ public final class Dispatcher implements Runner, ClientLoop {
     private int runBatch(Session session, Requests requests) {
         nowMs = clock.nowMs();
         router.beginBatch();
-        memoryBackPressure.update(nowMs);
+        memoryBackPressure.updateShortageState(nowMs);
         int count = requests.count();
         prepareBatch(session, requests, count);
         invalidator.beginBatch(session);
-        int wakeUps = pauses.wakeUpCount();
-        int done = 0;
-        timer.beginBatch();
-        batchStartedAtNs = timer.measurementStartNs();
+        int wakeUpCountAtStart = pauses.wakeUpCount();
+        int completedCount = 0;
+        commandTimer.beginBatch();
+        batchStartedAtNs = commandTimer.measurementStartNs();
         try {
-            while (done < count && mayContinueBatch(session, done) && runRequest(session, requests, done, wakeUps)) {
-                done++;
+            while (completedCount < count
+                    && mayContinueBatch(session, completedCount)
+                    && runRequest(session, requests, completedCount, wakeUpCountAtStart)) {
+                completedCount++;
             }
             serveBlockedClients();
         } finally {
             heldSlots.release();
             invalidator.endBatch();
         }
-        timer.endBatch(currentCall);
-        return done;
+        commandTimer.endBatch(currentCall);
+        return completedCount;
     }
 
-    private boolean mayContinueBatch(Session session, int done) {
+    private boolean mayContinueBatch(Session session, int completedCount) {
         return !session.isWaiting()
                 && !session.isClosing()
                 && !loopHandoff.isHandedOff()
-                && (done == 0 || session.reply().size() <= BATCH_REPLY_BYTES_MAX)
-                && timer.measurementStartNs() - batchStartedAtNs <= BATCH_NS_MAX;
+                && (completedCount == 0 || session.reply().size() <= BATCH_REPLY_BYTES_MAX)
+                && commandTimer.measurementStartNs() - batchStartedAtNs <= BATCH_NS_MAX;
     }
 
     private void prepareBatch(Session session, Requests requests, int count) {
@@ -319,9 +331,10 @@ public final class Dispatcher implements Runner, ClientLoop {
         int prefetchCount = 0;
         for (int i = 0; i < count; i++) {
             batchCommands[i] = commandOf(session, requests, i);
-            int at = batchCommands[i].firstKey;
-            if (at > 0 && at < requests.argumentCount(i)) {
-                batchFirstKeys[i].point(requests.argumentAddress(i, at), requests.argumentLength(i, at));
+            int firstKeyIndex = batchCommands[i].firstKeyIndex;
+            if (firstKeyIndex > 0 && firstKeyIndex < requests.argumentCount(i)) {
+                batchFirstKeys[i].point(
+                        requests.argumentAddress(i, firstKeyIndex), requests.argumentLength(i, firstKeyIndex));
                 prefetchedKeys[prefetchCount++] = batchFirstKeys[i];
             }
         }
@@ -330,47 +343,47 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
     }
 
-    public Command commandOf(Session session, Requests requests, int request) {
-        return (session.caller() == Caller.INTERNAL ? originalNameFinder : commandFinder).find(requests, request);
+    public Command commandOf(Session session, Requests requests, int requestIndex) {
+        return (session.caller() == Caller.INTERNAL ? originalNameFinder : commandFinder).find(requests, requestIndex);
     }
 
     /// Runs one request; false if it must be tried again later.
     ///
-    /// @param wakeUps the result of [Pauses#wakeUpCount()] when the batch began
-    private boolean runRequest(Session session, Requests requests, int request, int wakeUps) {
-        var command = batchCommands[request];
+    /// @param wakeUpCountAtStart the result of [Pauses#wakeUpCount()] when the batch began
+    private boolean runRequest(Session session, Requests requests, int requestIndex, int wakeUpCountAtStart) {
+        var command = batchCommands[requestIndex];
         if (turnLimit.deferIfOverLimit(session, command)) {
             return false;
         }
         if (!loopHandoff.prepareForCommand(session, command)) {
             return false;
         }
-        timer.beforeCommand(command, currentCall);
+        commandTimer.beforeCommand(command, currentCall);
         var reply = session.reply();
         replyStartOffset = reply.size();
-        session.info().countCommand(command.name);
-        var call = beginCall(session, command, requests, request);
-        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(call.at(0), session)) {
+        session.info().recordCommand(command.name);
+        var call = beginCall(session, command, requests, requestIndex);
+        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttpRequest(call.at(0), session)) {
             return true;
         }
-        isExecuting = false;
+        hasPassedAdmission = false;
         execution.beginCommand();
-        boolean failed = false;
+        boolean hasFailed = false;
         boolean isRefused = false;
         boolean wasOffloaded = false;
         assert rememberJournalPosition(session);
         try {
-            var refused = Admission.checkClientCommand(call, state);
-            if (refused != null) {
-                throw refused;
+            var refusalError = Admission.checkClientCommand(call, servingState);
+            if (refusalError != null) {
+                throw refusalError;
             }
-            if (Admission.isPaused(command, call, session, state)) {
+            if (Admission.isPaused(command, call, session, servingState)) {
                 throw Route.RETRY_LATER;
             }
             if (session.isInMulti() && !isTransactionControl(command)) {
-                queueInTransaction(session, command, call, requests, request);
+                queueInTransaction(session, command, call, requests, requestIndex);
             } else {
-                execute(session, command, call, requests, request);
+                execute(session, command, call, requests, requestIndex);
             }
         } catch (CommandException e) {
             if (Route.isRetrySignal(e)) {
@@ -378,14 +391,14 @@ public final class Dispatcher implements Runner, ClientLoop {
                 heldSlots.release();
                 invalidator.endCommand();
                 if (e == Route.RETRY_LATER) {
-                    pauses.pauseSession(session, heldSlots.takeSlotThatCausedRetry(), wakeUps);
+                    pauses.pauseSession(session, heldSlots.takeSlotThatCausedRetry(), wakeUpCountAtStart);
                 } else {
                     scheduleRouteRetry(session);
                 }
                 return false;
             }
-            failed = replyWithError(session, command, replyStartOffset, e);
-            isRefused = !failed;
+            hasFailed = replyWithError(session, command, replyStartOffset, e);
+            isRefused = !hasFailed;
         } catch (OffloadException e) {
             reply.truncate(replyStartOffset);
             heldSlots.release();
@@ -393,13 +406,15 @@ public final class Dispatcher implements Runner, ClientLoop {
             wasOffloaded = true;
         }
         if (session.isOffloaded()) {
-            recordOffloadedCallStats(session, command, call, failed);
+            recordOffloadedCallStats(session, command, call, hasFailed);
         } else if (wasOffloaded || execution.hasHandlerRun()) {
-            recordCallStats(session, command, call, requests, request, replyStartOffset, failed);
+            recordCallStats(session, command, call, requests, requestIndex, replyStartOffset, hasFailed);
         } else if (isRefused) {
-            long beganNs = timer.measurementStartNs();
+            long beganNs = commandTimer.measurementStartNs();
             turnLimit.recordElapsedTime(
-                    session, command, timer.restartMeasurement() - beganNs); // checking the user's patterns may be slow
+                    session,
+                    command,
+                    commandTimer.restartMeasurement() - beganNs); // checking the user's patterns may be slow
         }
         if (session.options().isAsking() && !command.name.equals("asking") && !session.isInMulti()) {
             session.options().setAsking(false);
@@ -415,7 +430,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     private static void scheduleRouteRetry(Session session) {
         session.beginWait(() -> {});
         if (session.caller() == Caller.CLIENT && !session.isOffloaded()) { // others try again by themselves
-            session.connection().schedule(session::wake, ROUTE_RETRY_MS);
+            session.connection().schedule(session::endWaitAndResume, ROUTE_RETRY_MS);
         }
     }
 
@@ -430,9 +445,12 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Resets CLIENT CACHING, which applies to only one command or transaction (networking.c, resetClient).
     private static void resetClientCaching(Session session, Command command) {
-        var mode = session.subscriptions().tracking();
-        if (mode != null && mode.hasCachingFlag() && !session.isInMulti() && !command.name.startsWith("client|")) {
-            mode.setCachingFlag(false);
+        var trackingMode = session.subscriptions().tracking();
+        if (trackingMode != null
+                && trackingMode.hasCachingFlag()
+                && !session.isInMulti()
+                && !command.name.startsWith("client|")) {
+            trackingMode.setCachingFlag(false);
         }
     }
 
@@ -440,20 +458,20 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// command should have been part of it. A nested MULTI, which runs and fails, does not have this effect.
     ///
     /// @return whether the command ran
-    boolean replyWithError(Session session, Command command, int replyStart, CommandException error) {
-        boolean ran = execution.hasHandlerRun();
-        if (!ran) {
-            timer.countRejection(command);
+    boolean replyWithError(Session session, Command command, int replyStartIndex, CommandException error) {
+        boolean hasHandlerRun = execution.hasHandlerRun();
+        if (!hasHandlerRun) {
+            commandTimer.countRejection(command);
         }
         if (!error.isCountedInStats()) {
-            allCounters.countErrorReply(error.code());
+            nodeCounters.countErrorReply(error.errorCode());
         }
-        session.reply().truncate(replyStart);
+        session.reply().truncate(replyStartIndex);
         var transaction = session.transaction();
-        if (transaction == null || !transaction.isOpen() || isExecuting) {
+        if (transaction == null || !transaction.isInMulti() || hasPassedAdmission) {
             var text = error.wireBytes();
-            boolean isCut = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
-            session.reply().error(isCut ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
+            boolean isTruncated = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
+            session.reply().error(isTruncated ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
         } else if (command.name.equals("exec")) {
             // As in Redis: an EXEC that is refused ends the transaction (server.c, rejectCommand).
             sessionWatches.discardTransaction(session);
@@ -462,7 +480,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             session.reply().error(error.wireBytes());
             transaction.markQueueingError();
         }
-        return ran;
+        return hasHandlerRun;
     }
 
     private void recordCallStats(
@@ -470,36 +488,36 @@ public final class Dispatcher implements Runner, ClientLoop {
             Command command,
             Call call,
             Requests requests,
-            int request,
-            int replyStart,
-            boolean failed) {
-        long bytes = requests.endAddress(request) - requests.startAddress(request);
-        long beganNs = timer.measurementStartNs();
-        timer.afterCommand(command, call, bytes, session.reply().size() - replyStart, failed);
-        turnLimit.recordElapsedTime(session, command, timer.measurementStartNs() - beganNs);
+            int requestIndex,
+            int replyStartIndex,
+            boolean hasFailed) {
+        long requestBytes = requests.endAddress(requestIndex) - requests.startAddress(requestIndex);
+        long beganNs = commandTimer.measurementStartNs();
+        commandTimer.afterCommand(command, call, requestBytes, session.reply().size() - replyStartIndex, hasFailed);
+        turnLimit.recordElapsedTime(session, command, commandTimer.measurementStartNs() - beganNs);
     }
 
     @Override
     public void onUnblocked(Command command) {
-        currentLoopDispatcher().timer.countUnblocked(command);
+        currentLoopDispatcher().commandTimer.countUnblockedCall(command);
     }
 
     /// Records failure and latency of a call that was moved to this thread. The call itself has been counted already.
-    private void recordOffloadedCallStats(Session session, Command command, Call call, boolean failed) {
-        if (failed) {
-            timer.countFailure(command);
+    private void recordOffloadedCallStats(Session session, Command command, Call call, boolean hasFailed) {
+        if (hasFailed) {
+            commandTimer.countFailure(command);
         }
-        timer.recordDeferredCallLatency(
-                command, call, session.delegation().clientSession(), timer.nanosSinceBatchStart());
+        commandTimer.recordDeferredCallLatency(
+                command, call, session.delegation().clientSession(), commandTimer.nanosSinceBatchStart());
     }
 
-    private Call beginCall(Session session, Command command, Requests requests, int request) {
+    private Call beginCall(Session session, Command command, Requests requests, int requestIndex) {
         var call = currentCall;
         if (call == null) {
             call = newCall(session, command);
             currentCall = call;
         }
-        call.resetForRequest(session, command, requests, request);
+        call.resetForRequest(session, command, requests, requestIndex);
         return call;
     }
 
@@ -511,10 +529,10 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Runs a command that was admitted.
-    private void execute(Session session, Command command, Call call, Requests requests, int request) {
-        isExecuting = true;
+    private void execute(Session session, Command command, Call call, Requests requests, int requestIndex) {
+        hasPassedAdmission = true;
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
-            refuseTooManyArguments(command, call);
+            rejectIfTooManyArguments(command, call);
             if (call.count() > CommandMemory.ARGUMENTS_MAX && !call.isReplicatedOrReplayed()) {
                 throw CommandException
                         .NEEDS_TOO_MUCH_MEMORY; // before a worker thread keeps them while it waits for a lock
@@ -527,13 +545,13 @@ public final class Dispatcher implements Runner, ClientLoop {
             deferWhileEventsAreBacklogged();
         }
         if (command.hasOneKey()) {
-            var key = batchFirstKeys[request];
-            call.at(command.firstKey).point(key);
+            var key = batchFirstKeys[requestIndex];
+            call.at(command.firstKeyIndex).point(key);
             int slot = key.slot();
             router.requireSlotServedHere(slot, command, session);
             evictIfNeeded(call);
             router.lockSlot(slot, call);
-            runLocked(call, command.handler, slot, requests, request);
+            runWithLocksHeld(call, command.handler, slot, requests, requestIndex);
             serveBlockedClients();
             return;
         }
@@ -544,7 +562,7 @@ public final class Dispatcher implements Runner, ClientLoop {
                 evictIfNeeded(call);
                 router.lockAll(call);
             }
-            runLocked(call, handler, Frame.NO_SLOT, requests, request);
+            runWithLocksHeld(call, handler, Frame.NO_SLOT, requests, requestIndex);
             serveBlockedClients();
             heldSlots.release();
             return;
@@ -554,7 +572,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         router.addKeySlots(command, call);
         prefetchKeys(call);
         router.routeAndLockAddedSlots(call);
-        runLocked(call, handler, heldSlots.onlySlot(), requests, request);
+        runWithLocksHeld(call, handler, heldSlots.soleSlotOrNone(), requests, requestIndex);
         serveBlockedClients();
         heldSlots.release();
     }
@@ -574,12 +592,12 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Refuses a command that has too many arguments to run on the event loop and cannot move to a worker thread.
     /// Scripts are exempt, and so are Pub/Sub commands, because clients subscribe to all their channels at once
     /// after a reconnect.
-    private static void refuseTooManyArguments(Command command, Call call) {
+    private static void rejectIfTooManyArguments(Command command, Call call) {
         if (call.count() <= NON_OFFLOADABLE_ARGUMENTS_MAX || command.has(Flag.PUBSUB)) {
             return;
         }
-        boolean isMovable = command.hasKeys() && (command.mayMoveToWorker() || command.group() == Group.SCRIPTING);
-        if (!isMovable || command.has(Flag.BLOCKING)) {
+        boolean mayOffload = command.hasKeys() && (command.mayMoveToWorker() || command.group() == Group.SCRIPTING);
+        if (!mayOffload || command.has(Flag.BLOCKING)) {
             throw CommandException.tooManyArguments(command.name, NON_OFFLOADABLE_ARGUMENTS_MAX);
         }
     }
@@ -625,41 +643,41 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
     }
 
-    /// @param grows whether the command needs memory, so that it is refused if none can be freed
-    void evictIfNeeded(boolean grows, Session session) {
+    /// @param mayUseMoreMemory whether the command needs memory, so that it is refused if none can be freed
+    void evictIfNeeded(boolean mayUseMoreMemory, Session session) {
         hasMemoryForWrites = true;
         boolean isMemoryShort = isMemoryShort(session);
         if (!keyspace.isOverEvictionLimit() && !isMemoryShort) {
             return;
         }
-        if (grows) {
+        if (mayUseMoreMemory) {
             deferWhileEventsAreBacklogged();
         }
         heldSlots.release();
         access.beginCommand(0, nowMs);
-        boolean hasEvicted = evictions.evictForWrite(access);
-        if (!hasEvicted) {
+        boolean hasFreedEnough = evictions.evictForWrite(access);
+        if (!hasFreedEnough) {
             evictionFailedAtNs = batchStartedAtNs;
         }
-        hasMemoryForWrites = hasEvicted && !isMemoryShort;
+        hasMemoryForWrites = hasFreedEnough && !isMemoryShort;
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
         replyStartOffset = session.reply().size();
-        if (!hasMemoryForWrites && grows) {
+        if (!hasMemoryForWrites && mayUseMoreMemory) {
             if (isMemoryShort) {
                 memoryBackPressure.deferCommandUnlessTimedOut();
             }
-            if (!hasEvicted && access.slotBlockingEviction() >= 0) {
+            if (!hasFreedEnough && access.slotBlockingEviction() >= 0) {
                 heldSlots.lockOnly(access.slotBlockingEviction()); // holds the command back until that slot is free
                 throw Route.LOCK_IS_TAKEN;
             }
-            throw longCommands.areAllSlotsHeld() && !session.isOffloaded()
-                    ? longCommands.lockConflictError()
+            throw longRunningCommands.areAllSlotsHeld() && !session.isOffloaded()
+                    ? longRunningCommands.lockConflictError()
                     : CommandException.OUT_OF_MEMORY;
         }
     }
 
     private static boolean needsMemory(Command command) {
-        return command.mayAddData || (command.mayAllocate && MemoryCeiling.PROCESS.isExhausted());
+        return command.mayAddData || (command.mayAllocateMemory && MemoryCeiling.PROCESS.isExhausted());
     }
 
     /// Holds a write back while running commands have reserved the memory. Even a deletion needs some for the journal.
@@ -679,35 +697,35 @@ public final class Dispatcher implements Runner, ClientLoop {
     private boolean isMemoryShort(Session session) {
         return memoryBackPressure.isMemoryShort()
                 && (session.caller() == Caller.CLIENT || session.isSlotMigration())
-                && !state.hasRestriction(ServingState.REPLICA);
+                && !servingState.hasRestriction(ServingState.REPLICA);
     }
 
     /// Runs a handler with the locks held, then records what it changed.
-    private void runLocked(Call call, Handler handler, int slot, Requests requests, int request) {
+    private void runWithLocksHeld(Call call, Handler handler, int slot, Requests requests, int requestIndex) {
         refreshTimeAfterLocking();
-        long start = requests.isInline(request) ? 0 : requests.startAddress(request);
+        long requestAddress = requests.isInline(requestIndex) ? 0 : requests.startAddress(requestIndex);
         execution.run(
                 call,
                 handler,
                 slot,
-                start,
-                (int) (requests.endAddress(request) - requests.startAddress(request)),
+                requestAddress,
+                (int) (requests.endAddress(requestIndex) - requests.startAddress(requestIndex)),
                 nowMs);
     }
 
     /// Queues a command of a transaction.
-    private void queueInTransaction(Session session, Command command, Call call, Requests requests, int request) {
-        refuseTooManyArguments(command, call);
-        if (command.hasKeys() && state.isClusterEnabled()) {
+    private void queueInTransaction(Session session, Command command, Call call, Requests requests, int requestIndex) {
+        rejectIfTooManyArguments(command, call);
+        if (command.hasKeys() && servingState.isClusterEnabled()) {
             heldSlots.beginSlotSet();
             router.addSlotsAndRoute(session, command, call);
             heldSlots.release();
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
-        boolean grows = isMemoryShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
-        evictIfNeeded(grows || command.has(Flag.GROWS), session);
-        transactions.queueCommand(session, command, call, requests, request);
+        boolean mayUseMoreMemory = isMemoryShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
+        evictIfNeeded(mayUseMoreMemory || command.has(Flag.GROWS), session);
+        transactionDispatcher.queueCommand(session, command, call, requests, requestIndex);
     }
 
     /// Begins a transaction, or a script outside of one.
@@ -716,32 +734,32 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Runs a command of the transaction in progress, whose keys are locked.
-    void runQueuedCommand(Session session, Command command, Call call, Requests queued, int index) {
+    void runQueuedCommand(Session session, Command command, Call call, Requests queuedRequests, int index) {
         execution.beginCommand();
-        long start = queued.isInline(index) ? 0 : queued.startAddress(index);
-        int length = (int) (queued.endAddress(index) - queued.startAddress(index));
-        execution.runInTransactionOrScript(call, slotOf(command, call), start, length, nowMs);
+        long requestAddress = queuedRequests.isInline(index) ? 0 : queuedRequests.startAddress(index);
+        int requestBytes = (int) (queuedRequests.endAddress(index) - queuedRequests.startAddress(index));
+        execution.runInTransactionOrScript(call, slotOf(command, call), requestAddress, requestBytes, nowMs);
     }
 
     static int slotOf(Command command, Call call) {
-        return command.hasOneKey() ? call.at(command.firstKey).slot() : Frame.NO_SLOT;
+        return command.hasOneKey() ? call.at(command.firstKeyIndex).slot() : Frame.NO_SLOT;
     }
 
     /// Notes that a session's script has read keys, for client-side caching. The keys are locked.
-    void trackReads(Call call, Session reader) {
-        invalidator.trackReadKeys(call, reader);
+    void trackReads(Call call, Session trackingSession) {
+        invalidator.trackReadKeys(call, trackingSession);
     }
 
     /// Runs a command of the script in progress, whose keys are locked.
     void runInScript(Session session, Command command, Call call, int slot) {
-        timer.beforeCommand(command, null);
+        commandTimer.beforeCommand(command, null);
         try {
             execution.runInTransactionOrScript(call, slot, 0, 0, nowMs);
         } catch (CommandException e) {
-            timer.afterCommand(command, call, 0, session.reply().size(), true);
+            commandTimer.afterCommand(command, call, 0, session.reply().size(), true);
             throw e;
         }
-        timer.afterCommand(command, call, 0, session.reply().size(), false);
+        commandTimer.afterCommand(command, call, 0, session.reply().size(), false);
     }
 
     Call newCall(Session session, Command command) {
@@ -751,22 +769,22 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Serves clients blocked on keys that the command in progress changed, unless the keys have expired meanwhile.
     void serveBlockedClients() {
         if (readyKeys.hasAny()) {
-            waker.serveReadyKeys(clock.nowMs());
+            blockedClientWaker.serveReadyKeys(clock.nowMs());
         }
     }
 
     @Override
-    public void retryBlockedClients(KeyWaits.Queue queue, @Nullable KeyWait only) {
+    public void retryBlockedClients(KeyWaits.Queue queue, @Nullable KeyWait deferredWait) {
         if (loopHandoff.isHandedOff()) {
-            loopHandoff.standbyDispatcher().retryBlockedClients(queue, only);
+            loopHandoff.standbyDispatcher().retryBlockedClients(queue, deferredWait);
             return;
         }
         nowMs = clock.nowMs();
         try {
-            if (only == null) {
+            if (deferredWait == null) {
                 readyKeys.add(queue);
             } else {
-                waker.serveDeferredClient(only, queue, nowMs);
+                blockedClientWaker.serveDeferredClient(deferredWait, queue, nowMs);
             }
             serveBlockedClients();
         } finally {

@@ -13,12 +13,12 @@ import java.util.function.Supplier;
 
 /// The arguments that the constructors of all [Dispatcher]s of a node have in common.
 ///
-/// @param commands called for each new dispatcher, because some commands create dispatchers themselves
+/// @param commandTableSupplier called for each new dispatcher, because some commands create dispatchers themselves
 /// @param flushAndSwapCount counts the commands that empty a database or swap it with another
 /// @param mayScriptsRunDebug whether scripts may run DEBUG PROTOCOL, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS)
 public record DispatcherDependencies(
-        Supplier<CommandTable> commands,
-        ServingState state,
+        Supplier<CommandTable> commandTableSupplier,
+        ServingState servingState,
         Keyspace keyspace,
         Journal journal,
         Clock clock,
@@ -27,9 +27,9 @@ public record DispatcherDependencies(
         KeyWaits keyWaits,
         KeysInTransit keysInTransit,
         Pauses pauses,
-        LongCommands longCommands,
+        LongCommands longRunningCommands,
         Evictions evictions,
-        CommandLogs logs,
+        CommandLogs commandLogs,
         Monitors monitors,
         AtomicLong flushAndSwapCount,
         AtomicBoolean mayScriptsRunDebug) {}

@@ -23,76 +23,76 @@ import java.util.stream.IntStream;
 final class DispatcherServices implements DispatchControl {
     private final Dispatcher dispatcher;
     private final AtomicLong flushAndSwapCount;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final ChangeNotifier notifier;
-    private final KeyWaits waits;
-    private final Counters allCounters;
-    private final CommandTimer timer;
+    private final KeyWaits keyWaits;
+    private final Counters nodeCounters;
+    private final CommandTimer commandTimer;
     private final Access access;
     private final CommandJournaller journaller;
     private final HeldSlots heldSlots;
     private final Router router;
-    private final LoopHandoff handoff;
+    private final LoopHandoff loopHandoff;
     private final Execution execution;
     private final SessionWatches sessionWatches;
-    private final TransactionDispatcher transactions;
+    private final TransactionDispatcher transactionDispatcher;
     private final ScriptDispatcher scriptDispatcher;
     private final KeyPositions keyPositions = new KeyPositions();
 
     DispatcherServices(
             Dispatcher dispatcher,
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
-            KeyWaits waits,
-            Counters allCounters,
+            KeyWaits keyWaits,
+            Counters nodeCounters,
             AtomicLong flushAndSwapCount,
-            CommandTimer timer,
+            CommandTimer commandTimer,
             Access access,
             CommandJournaller journaller,
             HeldSlots heldSlots,
             Router router,
-            LoopHandoff handoff,
+            LoopHandoff loopHandoff,
             Execution execution,
             SessionWatches sessionWatches,
-            TransactionDispatcher transactions,
+            TransactionDispatcher transactionDispatcher,
             ScriptDispatcher scriptDispatcher) {
         this.dispatcher = dispatcher;
         this.flushAndSwapCount = flushAndSwapCount;
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.notifier = execution.notifier();
-        this.waits = waits;
-        this.allCounters = allCounters;
-        this.timer = timer;
+        this.keyWaits = keyWaits;
+        this.nodeCounters = nodeCounters;
+        this.commandTimer = commandTimer;
         this.access = access;
         this.journaller = journaller;
         this.heldSlots = heldSlots;
         this.router = router;
-        this.handoff = handoff;
+        this.loopHandoff = loopHandoff;
         this.execution = execution;
         this.sessionWatches = sessionWatches;
-        this.transactions = transactions;
+        this.transactionDispatcher = transactionDispatcher;
         this.scriptDispatcher = scriptDispatcher;
     }
 
     @Override
     public void runTransaction(Session session) {
         var transaction = session.transaction();
-        if (transaction != null && transaction.isOpen() && !transaction.hasQueueingError()) {
+        if (transaction != null && transaction.isInMulti() && !transaction.hasQueueingError()) {
             evictForTransaction(session, transaction.isDeniedOnOom());
             if (transaction.hasWrites()) {
                 dispatcher.deferWhileMemoryIsReserved(session);
             }
         }
-        transactions.runTransaction(session);
+        transactionDispatcher.runTransaction(session);
     }
 
     /// Frees memory for a transaction. As in Redis, the whole EXEC is refused if its commands need memory and there is
     /// none.
-    private void evictForTransaction(Session session, boolean grows) {
+    private void evictForTransaction(Session session, boolean mayUseMoreMemory) {
         try {
-            dispatcher.evictIfNeeded(grows, session);
+            dispatcher.evictIfNeeded(mayUseMoreMemory, session);
         } catch (CommandException e) {
             if (Route.isRetrySignal(e)) {
                 throw e;
@@ -128,9 +128,9 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
-    public void runScript(Call call, ScriptCalls.Bounds bounds, Consumer<ScriptCalls> body) {
+    public void runScript(Call call, ScriptCalls.Bounds bounds, Consumer<ScriptCalls> scriptBody) {
         var session = call.session();
-        boolean isTransaction = transactions.isRunning();
+        boolean isInTransaction = transactionDispatcher.isExecRunning();
         if (bounds.locksAllSlots() && !heldSlots.holdsAll()) {
             router.widenLocksToAllSlots(call);
             dispatcher.refreshTimeAfterLocking();
@@ -138,35 +138,35 @@ final class DispatcherServices implements DispatchControl {
         int delayingRestrictions = bounds.isReadOnly()
                 ? ServingState.MASTER_CHANGING
                 : ServingState.ANY_WRITE_PAUSE | ServingState.MASTER_CHANGING;
-        if ((state.restrictions() & delayingRestrictions) != 0 && !isTransaction) {
+        if ((servingState.restrictions() & delayingRestrictions) != 0 && !isInTransaction) {
             heldSlots.release();
             throw Route.RETRY_LATER;
         }
-        var refused = Admission.checkScript(bounds, state, dispatcher.hasMemoryForWrites());
-        if (refused != null) {
-            throw refused;
+        var refusalError = Admission.checkScript(bounds, servingState, dispatcher.hasMemoryForWrites());
+        if (refusalError != null) {
+            throw refusalError;
         }
-        if (heldSlots.holdsAll() && !isTransaction) {
+        if (heldSlots.holdsAll() && !isInTransaction) {
             router.requireNoFrozenSlots();
         }
         access.setHoldsAllLocks(heldSlots.holdsAll());
-        if (!isTransaction) {
+        if (!isInTransaction) {
             dispatcher.beginTransactionOrScript();
         }
-        long entered = timer.enterNested();
+        long outerStartNs = commandTimer.beginNestedCommands();
         try {
             scriptDispatcher.beginScript(call, bounds, dispatcher.hasMemoryForWrites());
-            body.accept(scriptDispatcher);
+            scriptBody.accept(scriptDispatcher);
         } finally {
             scriptDispatcher.endScript();
-            timer.leaveNested(entered, null);
-            access.setHoldsAllLocks(isTransaction && heldSlots.holdsAll());
+            commandTimer.endNestedCommands(outerStartNs, null);
+            access.setHoldsAllLocks(isInTransaction && heldSlots.holdsAll());
             // The script's changes are already in the journal; the call itself changed nothing.
             access.beginCommand(session.db(), dispatcher.nowMs());
-            if (!isTransaction) {
-                long position = journaller.endTransaction();
-                if (position > 0) {
-                    session.replyDependencies().noteLastWritePosition(position);
+            if (!isInTransaction) {
+                long journalPosition = journaller.endTransaction();
+                if (journalPosition > 0) {
+                    session.replyDependencies().noteLastWritePosition(journalPosition);
                 }
             }
         }
@@ -174,32 +174,32 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void handOffEventLoop() {
-        handoff.handOffIfPossible();
-        if (!handoff.isHandedOff() && dispatcher.waker().canMoveToWorker()) {
+        loopHandoff.handOffIfPossible();
+        if (!loopHandoff.isHandedOff() && dispatcher.blockedClientWaker().canMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
     }
 
     @Override
-    public long eventLoopWorkMax() {
-        return dispatcher.waker().eventLoopWorkMax();
+    public long eventLoopWorkStepsMax() {
+        return dispatcher.blockedClientWaker().eventLoopWorkMax();
     }
 
     @Override
     public boolean isEventLoopHandedOff() {
-        return handoff.isStandby();
+        return loopHandoff.isStandby();
     }
 
     @Override
     public void runWithSlotLocked(Call call, int slot, Runnable task) {
-        if (!transactions.isRunning() && !call.session().isScriptSession()) {
+        if (!transactionDispatcher.isExecRunning() && !call.session().isScriptSession()) {
             heldSlots.lockOnly(slot);
         }
         if (heldSlots.holds(slot)) {
             task.run();
             return;
         }
-        if (!keyspace.locks().tryLockOutOfOrder(slot, ScriptDispatcher.EXTRA_LOCK_TIMEOUT_NS)) {
+        if (!keyspace.locks().tryLockOutOfOrder(slot, ScriptDispatcher.UNDECLARED_LOCK_TIMEOUT_NS)) {
             throw CommandException.BUSY_SCRIPT;
         }
         try {
@@ -211,32 +211,33 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void sendToMonitors(Call call) {
-        timer.showToMonitors(call);
+        commandTimer.sendToMonitors(call);
     }
 
     @Override
-    public void blockOnKeys(Call call, AwaitedKeys awaited) {
-        var origin = dispatcher.origin();
-        var loop = origin == null ? dispatcher : origin.loop();
-        var wait = new KeyWait(waits, loop, allCounters, call, awaited, slotsOfKeysNotWaitedFor(call, awaited));
+    public void blockOnKeys(Call call, AwaitedKeys awaitedKeys) {
+        var origin = dispatcher.commandOrigin();
+        var loop = origin == null ? dispatcher : origin.clientLoop();
+        var wait = new KeyWait(
+                keyWaits, loop, nodeCounters, call, awaitedKeys, slotsOfKeysNotWaitedFor(call, awaitedKeys));
         if (origin == null) {
-            wait.begin(call);
+            wait.beginWaiting(call);
         } else {
-            wait.beginOnWorker(call, origin);
+            wait.beginWaitingOnWorker(call, origin);
         }
-        if (state.isClusterEnabled()) {
+        if (servingState.isClusterEnabled()) {
             // The cluster map may have changed since the route was checked, and other clients may have been redirected
             // before this one began to wait.
-            wait.redirectIfSlotMoved(state);
+            wait.redirectIfSlotMoved(servingState);
         }
     }
 
     /// Slots of keys that the call needs but does not wait for.
-    private int[] slotsOfKeysNotWaitedFor(Call call, AwaitedKeys awaited) {
+    private int[] slotsOfKeysNotWaitedFor(Call call, AwaitedKeys awaitedKeys) {
         call.command().findKeys(call, keyPositions);
         return IntStream.range(0, keyPositions.count())
                 .map(keyPositions::positionOf)
-                .filter(at -> at < awaited.firstKeyIndex() || at > awaited.lastKeyIndex())
+                .filter(at -> at < awaitedKeys.firstKeyIndex() || at > awaitedKeys.lastKeyIndex())
                 .map(at -> call.at(at).slot())
                 .toArray();
     }
@@ -249,14 +250,14 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void flush(int database) {
-        notifier.flushDatabase(database, this::keyExists);
+        notifier.flushDatabaseAndNotify(database, this::keyExists);
         flushAndSwapCount.incrementAndGet();
         execution.noteNonKeyChange();
     }
 
     @Override
-    public void swapDatabases(int one, int other) {
-        notifier.swapDatabases(one, other, this::keyExists);
+    public void swapDatabases(int firstDatabase, int secondDatabase) {
+        notifier.swapDatabasesAndNotify(firstDatabase, secondDatabase, this::keyExists);
         flushAndSwapCount.incrementAndGet();
         execution.noteNonKeyChange();
     }

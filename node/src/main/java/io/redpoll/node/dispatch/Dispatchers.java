@@ -10,7 +10,7 @@ public final class Dispatchers implements AutoCloseable {
 
     public Dispatchers(DispatcherDependencies dependencies) {
         this.dependencies = dependencies;
-        this.workers = new Workers(dependencies.keyWaits(), dependencies.longCommands(), this::create);
+        this.workers = new Workers(dependencies.keyWaits(), dependencies.longRunningCommands(), this::create);
     }
 
     /// Creates a dispatcher for an event loop, or for another thread that lives as long as the node.
@@ -20,7 +20,7 @@ public final class Dispatchers implements AutoCloseable {
     }
 
     /// Creates a dispatcher whose commands do not count as load of their slots, because no client has sent them.
-    Dispatcher createInternal() {
+    Dispatcher createForInternalClient() {
         var counters = dependencies.counters().newLoopCounters();
         counters.disableSlotCounters();
         return new Dispatcher(dependencies, workers, this::create, counters);

@@ -9,13 +9,13 @@ import java.util.function.BooleanSupplier;
 
 /// Evicts keys while this node may change data, and lets a thread that stops writes wait for that. Safe for any thread.
 public final class Evictions {
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final LatencyEvents latencyEvents;
     private final ReentrantReadWriteLock evictionLock = new ReentrantReadWriteLock();
 
-    public Evictions(ServingState state, Keyspace keyspace, LatencyEvents latencyEvents) {
-        this.state = state;
+    public Evictions(ServingState servingState, Keyspace keyspace, LatencyEvents latencyEvents) {
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.latencyEvents = latencyEvents;
     }
@@ -36,13 +36,14 @@ public final class Evictions {
     private boolean runEviction(BooleanSupplier eviction) {
         evictionLock.readLock().lock();
         try {
-            if (state.hasRestriction(ServingState.REPLICA | ServingState.ANY_WRITE_PAUSE | ServingState.DISK_FULL)) {
+            if (servingState.hasRestriction(
+                    ServingState.REPLICA | ServingState.ANY_WRITE_PAUSE | ServingState.DISK_FULL)) {
                 return true;
             }
             long beganNs = System.nanoTime();
-            boolean enough = eviction.getAsBoolean();
+            boolean hasFreedEnough = eviction.getAsBoolean();
             latencyEvents.recordIfSlow("eviction-cycle", System.nanoTime() - beganNs);
-            return enough;
+            return hasFreedEnough;
         } finally {
             evictionLock.readLock().unlock();
         }

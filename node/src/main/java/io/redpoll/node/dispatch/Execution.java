@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// transaction, a script and a client that was blocked.
 ///
 /// Whatever the command changed is in the journal when [#run] ends, even if the command fails. The exception is a
-/// failure with [very large keys][CommandJournaller#recordKeyContents]. Each thread that runs commands has one
+/// failure with [very large keys][CommandJournaller#journalKeyContents]. Each thread that runs commands has one
 /// instance.
 final class Execution implements KeyChangeListener {
     /// A longer write moves to a worker thread, because its bytes are copied several times.
@@ -37,7 +37,7 @@ final class Execution implements KeyChangeListener {
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
     private static final int SMALL_TRANSACTION_BYTES_MAX = 1 << 20;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Access access;
     private final HeldSlots heldSlots;
@@ -46,8 +46,8 @@ final class Execution implements KeyChangeListener {
     private final Notifications notifications;
     private final Invalidator invalidator;
 
-    private final KeyWaits waits;
-    private final LongCommands longCommands;
+    private final KeyWaits keyWaits;
+    private final LongCommands longRunningCommands;
     private final LoopCounters counters;
     private final KeyPositions keyPositions = new KeyPositions();
     private @Nullable Call runningCall;
@@ -55,7 +55,7 @@ final class Execution implements KeyChangeListener {
     private boolean hasNonKeyChange;
 
     /// The length of the names of the expired keys and fields that the running command has removed.
-    private long expiredNameBytes;
+    private long expiredKeyAndFieldNameBytes;
 
     /// The [ceiling][Keyspace#commandMemoryCeilingBytes()] of the last transaction or script that began.
     private long transactionMemoryLimitBytes = Long.MAX_VALUE;
@@ -64,27 +64,27 @@ final class Execution implements KeyChangeListener {
     private long usedBytesAtTransactionStart;
 
     Execution(
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Notifications notifications,
-            KeyWaits waits,
-            LongCommands longCommands,
+            KeyWaits keyWaits,
+            LongCommands longRunningCommands,
             Access access,
             HeldSlots heldSlots,
             CommandJournaller journaller,
             ChangeNotifier notifier,
             LoopCounters counters) {
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.access = access;
         this.heldSlots = heldSlots;
         this.journaller = journaller;
         this.notifier = notifier;
         this.notifications = notifications;
-        this.invalidator = notifier.invalidator();
+        this.invalidator = notifier.cacheInvalidator();
 
-        this.waits = waits;
-        this.longCommands = longCommands;
+        this.keyWaits = keyWaits;
+        this.longRunningCommands = longRunningCommands;
         this.counters = counters;
         access.setListener(this);
     }
@@ -137,8 +137,8 @@ final class Execution implements KeyChangeListener {
         if (call.command().mayAddData
                 && keyspace.usedMemory() - usedBytesAtTransactionStart > SMALL_TRANSACTION_BYTES_MAX) {
             call.memory().requireRoomForData();
-        } else if (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted()) {
-            call.memory().requireRoom(0);
+        } else if (call.command().mayAllocateMemory && MemoryCeiling.PROCESS.isExhausted()) {
+            call.memory().requireOffHeapRoom(0);
         }
         run(call, slot, requestAddress, requestBytes, nowMs);
     }
@@ -166,18 +166,18 @@ final class Execution implements KeyChangeListener {
         } else {
             access.beginCommand(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
         }
-        access.setReportsChanges(notifier.isAnyObserverActive() || waits.isActive());
+        access.setReportsChanges(notifier.isAnyObserverActive() || keyWaits.isActive());
         access.setReadCommand(command.isRead);
-        expiredNameBytes = 0;
+        expiredKeyAndFieldNameBytes = 0;
         access.setReadsRemoveExpiredKeys(
-                command.hasKeys() && (state.restrictions() & Admission.WRITES_STOPPED_MASK) == 0);
+                command.hasKeys() && (servingState.restrictions() & Admission.WRITES_STOPPED_MASK) == 0);
         access.setMarksKeysUsed(!session.options().isNoTouch());
         invalidator.beginCommand();
         CommandException failure = null;
         hasHandlerRun = true;
-        int replyStart = session.reply().size();
-        boolean isReplyLost = false;
-        session.replyLimit().beginReply(!command.isWrite, replyStart);
+        int replyStartIndex = session.reply().size();
+        boolean isReplyOverLimit = false;
+        session.replyLimit().beginReply(!command.isWrite, replyStartIndex);
         boolean isResultIgnored =
                 session.ignoresResults() && (command.isWrite || command.isRead || command.group() == Group.SCRIPTING);
         if (isResultIgnored) {
@@ -196,22 +196,22 @@ final class Execution implements KeyChangeListener {
             if (notifications.isEnabled()) {
                 expectEventMatchingWork(call);
             }
-            ArgumentMemory.reserve(call, requestBytes);
+            ArgumentMemory.reserveForArguments(call, requestBytes);
             handler.run(call);
-        } catch (OffloadException restart) {
+        } catch (OffloadException restartOnWorker) {
             assert access.changeCount() == 0 : command + " has changed data and is to begin again";
-            throw restart;
+            throw restartOnWorker;
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             failure = HandlerErrors.toErrorReply(command, e);
         } finally {
-            isReplyLost = session.replyLimit().endReply(replyStart);
+            isReplyOverLimit = session.replyLimit().endReplyAndReportIfDropped(replyStartIndex);
             if (call.count() > LoopLimits.ARGUMENTS_MAX) {
                 access.shrinkSourceKeyArrays();
             }
         }
         hasHandlerRun = true; // even if the commands that it ran were refused
         if (command.replyDependsOnData()) {
-            session.replyDependencies().noteDataRead(state.masterGeneration());
+            session.replyDependencies().noteDataRead(servingState.masterGeneration());
         }
         if (command.isRead) {
             counters.clearIfStatsWereReset();
@@ -224,11 +224,11 @@ final class Execution implements KeyChangeListener {
         boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL_ERROR && command.hasKeys();
         if (command.isWrite && (access.changeCount() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
             hasNonKeyChange = false;
-            long position = failure == null || call.isJournalRecordComplete()
-                    ? journaller.recordCall(call, session.db(), slot, requestAddress, requestBytes)
-                    : recordKeysAfterFailure(call, failure, slot);
-            if (position > 0) {
-                session.replyDependencies().noteLastWritePosition(position);
+            long journalPosition = failure == null || call.isJournalRecordComplete()
+                    ? journaller.journalCall(call, session.db(), slot, requestAddress, requestBytes)
+                    : journalKeysAfterFailure(call, failure, slot);
+            if (journalPosition > 0) {
+                session.replyDependencies().noteLastWritePosition(journalPosition);
             }
         }
         if (failure != null) {
@@ -236,7 +236,7 @@ final class Execution implements KeyChangeListener {
         }
         if (isResultIgnored) {
             session.reply().ok();
-        } else if (isReplyLost) {
+        } else if (isReplyOverLimit) {
             throw CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT;
         }
     }
@@ -254,12 +254,12 @@ final class Execution implements KeyChangeListener {
     /// which is slow if the value is large.
     private void expectSnapshotCopyWork(Call call) {
         call.command().findKeys(call, keyPositions);
-        long steps = 0;
+        long workSteps = 0;
         for (int i = 0; i < keyPositions.count(); i++) {
             var key = call.at(keyPositions.positionOf(i));
             if (isKeyLocked(call.command(), key)) {
-                steps += access.keys().estimateSnapshotWork(key);
-                call.expectWork(steps);
+                workSteps += access.keys().estimateSnapshotWork(key);
+                call.expectWork(workSteps);
             }
         }
     }
@@ -270,7 +270,7 @@ final class Execution implements KeyChangeListener {
     }
 
     /// Journals and reports the current state of the keys of a command that failed half-way.
-    private long recordKeysAfterFailure(Call call, CommandException failure, int slot) {
+    private long journalKeysAfterFailure(Call call, CommandException failure, int slot) {
         var command = call.command();
         int db = call.session().db();
         command.findKeys(call, keyPositions);
@@ -280,7 +280,7 @@ final class Execution implements KeyChangeListener {
                 notifier.recordChangedKey(db, key);
             }
         }
-        return journaller.recordKeyContents(call, failure, keyPositions, key -> isKeyLocked(command, key), db, slot);
+        return journaller.journalKeyContents(call, failure, keyPositions, key -> isKeyLocked(command, key), db, slot);
     }
 
     /// Notes that the command in progress has changed something other than keys.
@@ -300,7 +300,7 @@ final class Execution implements KeyChangeListener {
     /// An event loop does not wait. A worker thread does, until other clients get BUSY.
     @Override
     public void onAwaitingLock(int slot) {
-        if (longCommands.isAnyOverdue() && keyspace.locks().isHeldForLong(slot)) {
+        if (longRunningCommands.isAnyOverdue() && keyspace.locks().isHeldForLong(slot)) {
             throw CommandException.BUSY_SCRIPT;
         }
         if (runningCall != null) {
@@ -345,29 +345,29 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public boolean mustReadsAvoidChanges() {
-        return Math.max(journaller.transactionBytes(), expiredNameBytes) > SMALL_TRANSACTION_BYTES_MAX;
+        return Math.max(journaller.transactionBytes(), expiredKeyAndFieldNameBytes) > SMALL_TRANSACTION_BYTES_MAX;
     }
 
     @Override
-    public void beforeRemoval(int database, Slice key, Removal why) {
-        expiredNameBytes += key.length();
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        expiredKeyAndFieldNameBytes += key.length();
         journaller.recordRemoval(database, key);
-        notifier.beforeRemoval(database, key, why);
+        notifier.beforeRemoval(database, key, cause);
     }
 
     @Override
-    public void onResultCached(int database, Slice key, int offset, Slice bytes) {
-        journaller.recordSetRange(database, key, offset, bytes);
+    public void onResultCached(int database, Slice key, int offset, Slice cachedBytes) {
+        journaller.journalSetRange(database, key, offset, cachedBytes);
         notifier.recordChangedKey(database, key);
     }
 
     @Override
-    public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
-        expiredNameBytes += key.length();
+    public void fieldsExpired(int database, Slice key, FieldNames fields, boolean areAllFieldsExpired) {
+        expiredKeyAndFieldNameBytes += key.length();
         for (int i = 0; i < fields.count(); i++) {
-            expiredNameBytes += fields.name(i).length();
+            expiredKeyAndFieldNameBytes += fields.name(i).length();
         }
         journaller.recordRemoval(database, key, fields);
-        notifier.beforeFieldExpiry(database, key, fields.count(), all);
+        notifier.beforeFieldExpiry(database, key, fields.count(), areAllFieldsExpired);
     }
 }

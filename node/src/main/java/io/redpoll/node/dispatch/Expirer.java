@@ -26,19 +26,19 @@ import java.util.logging.Logger;
 /// journalled as a DEL.
 ///
 /// It has its own thread, which checks [ServingState] before each sweep, not during one. So a thread that stops writes
-/// sets the restriction and then calls [#awaitSweep()], just as it takes each slot lock to wait for commands.
+/// sets the restriction and then calls [#awaitRunningSweep()], just as it takes each slot lock to wait for commands.
 public final class Expirer implements KeyChangeListener, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Expirer.class.getName());
     private static final long SWEEP_PERIOD_NS = 25_000_000;
     /// The longest sleep if nothing is due.
     private static final long SLEEP_MS_MAX = 5_000;
     /// The pause between two sweeps: longer than the sleep of a thread that waits for a slot's lock.
-    private static final long SWEEP_PAUSE_NS = 200_000;
+    private static final long BACKLOG_SWEEP_PAUSE_NS = 200_000;
     private static final long EVICTION_RETRY_NS = 1_000_000_000;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
-    private final Clock clock;
+    private final Clock wallClock;
     private final MonotonicClock monotonicClock;
     private final Counters counters;
     private final Notifications notifications;
@@ -47,26 +47,26 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private final LatencyEvents latencyEvents;
     private final CommandJournaller journaller;
     private final ReentrantLock sweepLock = new ReentrantLock();
-    private final Thread thread;
+    private final Thread expiryThread;
     private long lastEvictionAtNs;
     /// Whether too few keys could be evicted at [#lastEvictionAtNs].
-    private boolean isMemoryShort;
+    private boolean hasLastEvictionFailed;
     private volatile boolean isActiveExpiryOn = true;
     private volatile boolean isClosed;
 
     public Expirer(
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Journal journal,
-            Clock clock,
+            Clock wallClock,
             Counters counters,
             LatencyEvents latencyEvents,
             KeyspaceObservers observers,
             Evictions evictions,
             MonotonicClock monotonicClock) {
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
-        this.clock = clock;
+        this.wallClock = wallClock;
         this.monotonicClock = monotonicClock;
         this.counters = counters;
         this.notifications = observers.notifications();
@@ -74,9 +74,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.notifier = observers.newNotifier();
         this.latencyEvents = latencyEvents;
         this.journaller = new CommandJournaller(journal);
-        this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::runExpiryLoop);
-        state.onRestrictionsLifted(lifted -> {
-            if ((lifted & Admission.WRITES_STOPPED_MASK) != 0) {
+        this.expiryThread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::runExpiryLoop);
+        servingState.onRestrictionsLifted(liftedRestrictions -> {
+            if ((liftedRestrictions & Admission.WRITES_STOPPED_MASK) != 0) {
                 wake();
             }
         });
@@ -90,12 +90,12 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     }
 
     public void start() {
-        thread.start();
+        expiryThread.start();
     }
 
     /// Waits until the sweep in progress, if any, has ended.
     @SuppressWarnings("LockNotBeforeTry") // only waits for the current holder
-    public void awaitSweep() {
+    public void awaitRunningSweep() {
         sweepLock.lock();
         sweepLock.unlock();
     }
@@ -110,15 +110,15 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                     LockSupport.parkNanos(this, SWEEP_PERIOD_NS);
                     continue;
                 }
-                if (sweep(access)) {
-                    LockSupport.parkNanos(this, SWEEP_PAUSE_NS);
+                if (sweepExpiredKeys(access)) {
+                    LockSupport.parkNanos(this, BACKLOG_SWEEP_PAUSE_NS);
                     continue;
                 }
                 access.releaseCachedBlocks();
                 sleepUntilNextExpiry();
-                long earlyNs = sweptAtNs + SWEEP_PERIOD_NS - monotonicClock.nowNs();
-                if (earlyNs > 0 && !isClosed) {
-                    LockSupport.parkNanos(this, earlyNs);
+                long nsUntilNextSweep = sweptAtNs + SWEEP_PERIOD_NS - monotonicClock.nowNs();
+                if (nsUntilNextSweep > 0 && !isClosed) {
+                    LockSupport.parkNanos(this, nsUntilNextSweep);
                 }
             }
         } catch (RuntimeException e) {
@@ -133,32 +133,32 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     /// Sleeps until the next key expires, so that an idle node does not wake up needlessly.
     private void sleepUntilNextExpiry() {
-        long leftMs = SLEEP_MS_MAX;
+        long sleepMs = SLEEP_MS_MAX;
         if (isActiveExpiryOn && mayRemoveKeys()) {
-            leftMs = Math.min(leftMs, keyspace.armAlarmForNextExpiry(this::wake) - clock.nowMs());
+            sleepMs = Math.min(sleepMs, keyspace.armAlarmForNextExpiry(this::wake) - wallClock.nowMs());
         }
-        if (leftMs > 0 && !isClosed) {
-            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(leftMs));
+        if (sleepMs > 0 && !isClosed) {
+            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(sleepMs));
         }
     }
 
     /// Wakes the thread, so that it soon checks for expired keys and for memory use above the limit.
     public void wake() {
-        LockSupport.unpark(thread);
+        LockSupport.unpark(expiryThread);
     }
 
     /// Removes some expired keys. Returns whether there are more.
-    boolean sweep(Access access) {
+    boolean sweepExpiredKeys(Access access) {
         sweepLock.lock();
         try {
             if (isActiveExpiryOn && mayRemoveKeys()) {
                 long beganNs = monotonicClock.nowNs();
-                keyspace.runExpireCycle(access, clock.nowMs(), this::mayRemoveKeys);
+                keyspace.runExpireCycle(access, wallClock.nowMs(), this::mayRemoveKeys);
                 long tookNs = monotonicClock.nowNs() - beganNs;
                 counters.expiryCycleTotalNs.add(tookNs);
                 latencyEvents.recordIfSlow("expire-cycle", tookNs);
                 evictIfOverLimit(access);
-                notifier.invalidator().endBatch();
+                notifier.cacheInvalidator().endBatch();
                 return keyspace.hasExpiryBacklog(access) || needsBackPressure();
             }
             return false;
@@ -170,15 +170,15 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     /// Whether keys may be removed. Also checked under each slot's lock, so that no key disappears after a pause has
     /// begun.
     private boolean mayRemoveKeys() {
-        return (state.restrictions() & Admission.WRITES_STOPPED_MASK) == 0;
+        return (servingState.restrictions() & Admission.WRITES_STOPPED_MASK) == 0;
     }
 
     /// Evicts keys if memory is above its limit. If nothing can be evicted, the next attempt comes only after a while.
     private void evictIfOverLimit(Access access) {
         long nowNs = monotonicClock.nowNs();
-        if (!isMemoryShort || nowNs - lastEvictionAtNs >= EVICTION_RETRY_NS) {
-            access.beginCommand(0, clock.nowMs());
-            isMemoryShort = !evictions.evictToLimit(access);
+        if (!hasLastEvictionFailed || nowNs - lastEvictionAtNs >= EVICTION_RETRY_NS) {
+            access.beginCommand(0, wallClock.nowMs());
+            hasLastEvictionFailed = !evictions.evictToLimit(access);
             lastEvictionAtNs = nowNs;
         }
     }
@@ -195,9 +195,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     }
 
     @Override
-    public void beforeRemoval(int database, Slice key, Removal why) {
+    public void beforeRemoval(int database, Slice key, Removal cause) {
         journaller.recordRemoval(database, key);
-        notifier.beforeRemoval(database, key, why);
+        notifier.beforeRemoval(database, key, cause);
     }
 
     @Override
@@ -214,9 +214,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        LockSupport.unpark(thread);
+        LockSupport.unpark(expiryThread);
         try {
-            thread.join();
+            expiryThread.join();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -22,8 +22,8 @@ public final class HeldSlots {
     private static final long WAIT_FOR_BUSY_SCRIPT_NS = 10_000_000;
 
     private final SlotLocks defaultLocks;
-    private SlotLocks locks;
-    private final LongCommands longCommands;
+    private SlotLocks activeLocks;
+    private final LongCommands longRunningCommands;
     private boolean waitsWithoutTimeout;
     private boolean isOnWorkerThread;
     private boolean neverWaitsForSlowCommands;
@@ -31,7 +31,7 @@ public final class HeldSlots {
     /// Whether the last attempt to lock failed because this thread must back off: another thread
     /// [wants][SlotLocks#hasOutOfOrderWaiters()] a lock that this thread holds, or this thread has waited too
     /// long.
-    private boolean mustBackOff;
+    private boolean mustReleaseLocksAndRetry;
 
     /// The slot whose lock this thread was waiting for when it backed off.
     private int awaitedSlot;
@@ -45,20 +45,20 @@ public final class HeldSlots {
     private boolean holdsAllSlots;
 
     /// The slots to lock; the first `lockedCount` of them are locked.
-    private int[] addedSlots = new int[16];
+    private int[] slotsToLock = new int[16];
 
-    private int addedSlotCount;
-    private int lockedCount;
+    private int slotsToLockCount;
+    private int lockedSlotCount;
 
-    /// @param longCommands the slow commands, which may hold locks for a long time
-    public HeldSlots(SlotLocks locks, LongCommands longCommands) {
-        this.defaultLocks = locks;
-        this.locks = locks;
-        this.longCommands = longCommands;
+    /// @param longRunningCommands the slow commands, which may hold locks for a long time
+    public HeldSlots(SlotLocks activeLocks, LongCommands longRunningCommands) {
+        this.defaultLocks = activeLocks;
+        this.activeLocks = activeLocks;
+        this.longRunningCommands = longRunningCommands;
     }
 
     /// Removes the time limit for waiting for a lock.
-    public void disableTimeout() {
+    public void disableLockTimeout() {
         waitsWithoutTimeout = true;
     }
 
@@ -66,12 +66,12 @@ public final class HeldSlots {
         return waitsWithoutTimeout;
     }
 
-    /// Like [#disableTimeout()], for a worker thread. Its commands may be slow, so other threads do not wait for its
-    /// locks.
+    /// Like [#disableLockTimeout()], for a worker thread. Its commands may be slow, so other threads do not wait
+    /// for its locks.
     void configureForWorkerThread() {
-        disableTimeout();
+        disableLockTimeout();
         isOnWorkerThread = true;
-        locks = locks.forLongCommands();
+        activeLocks = activeLocks.forLongCommands();
     }
 
     /// Returns and resets the slot that caused a command to be refused because a worker thread holds its lock;
@@ -89,58 +89,58 @@ public final class HeldSlots {
 
     /// The error for a command that needs the lock that could not be taken.
     private CommandException lockFailureError() {
-        var refusal = isBlockedBySlowCommand() ? longCommands.lockConflictError() : Route.LOCK_IS_TAKEN;
-        slotThatCausedRetry = refusal == Route.RETRY_LATER ? slotHeldBySlowCommand : Frame.NO_SLOT;
-        return refusal;
+        var error = isBlockedBySlowCommand() ? longRunningCommands.lockConflictError() : Route.LOCK_IS_TAKEN;
+        slotThatCausedRetry = error == Route.RETRY_LATER ? slotHeldBySlowCommand : Frame.NO_SLOT;
+        return error;
     }
 
     /// Takes a lock. A worker lets the clients of event loops go first, or else a series of slow commands would
     /// starve them.
     ///
-    /// @param holdsOthers whether this thread holds other locks, which it can release
+    /// @param holdsOtherLocks whether this thread holds other locks, which it can release
     /// @return false if a slow command holds the lock, or if this thread must back off
-    private boolean tryLock(int slot, boolean holdsOthers) {
-        while (locks.tryLock(slot) || awaitLock(slot, holdsOthers)) {
-            if (!isOnWorkerThread || holdsOthers || !longCommands.hasWaitingClients()) {
+    private boolean tryLock(int slot, boolean holdsOtherLocks) {
+        while (activeLocks.tryLock(slot) || awaitLock(slot, holdsOtherLocks)) {
+            if (!isOnWorkerThread || holdsOtherLocks || !longRunningCommands.hasClientsWaitingForLocks()) {
                 return true;
             }
-            locks.unlock(slot);
-            longCommands.yieldToClients();
-            if (locks.tryLock(slot)) {
+            activeLocks.unlock(slot);
+            longRunningCommands.yieldToLockWaiters();
+            if (activeLocks.tryLock(slot)) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean awaitLock(int slot, boolean holdsOthers) {
+    private boolean awaitLock(int slot, boolean holdsOtherLocks) {
         long beganNs = System.nanoTime();
         do {
-            if ((neverWaitsForSlowCommands || (!waitsWithoutTimeout && !longCommands.isAnyOverdue()))
-                    && locks.isHeldForLong(slot)) {
+            if ((neverWaitsForSlowCommands || (!waitsWithoutTimeout && !longRunningCommands.isAnyOverdue()))
+                    && activeLocks.isHeldForLong(slot)) {
                 slotHeldBySlowCommand = slot;
                 return false;
             }
-            boolean isTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffTimeoutNs;
-            if (holdsOthers && (isTooLong || locks.hasOutOfOrderWaiters())) {
-                mustBackOff = true;
+            boolean hasWaitedTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffTimeoutNs;
+            if (holdsOtherLocks && (hasWaitedTooLong || activeLocks.hasOutOfOrderWaiters())) {
+                mustReleaseLocksAndRetry = true;
                 awaitedSlot = slot;
                 return false;
             }
-            if (locks.tryLock(slot, WAIT_FOR_SLOW_COMMAND_NS / 4)) {
+            if (activeLocks.tryLock(slot, WAIT_FOR_SLOW_COMMAND_NS / 4)) {
                 return true;
             }
         } while (System.nanoTime() - beganNs <= lockTimeoutNs());
-        slotHeldBySlowCommand = locks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
+        slotHeldBySlowCommand = activeLocks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
         return false;
     }
 
     /// How long to wait for a lock.
     private long lockTimeoutNs() {
         if (waitsWithoutTimeout) {
-            return isOnWorkerThread && longCommands.isAnyOverdue() ? WAIT_FOR_BUSY_SCRIPT_NS : Long.MAX_VALUE;
+            return isOnWorkerThread && longRunningCommands.isAnyOverdue() ? WAIT_FOR_BUSY_SCRIPT_NS : Long.MAX_VALUE;
         }
-        return longCommands.isAnyRunning() ? WAIT_FOR_SLOW_COMMAND_NS : Long.MAX_VALUE;
+        return longRunningCommands.isAnyRunning() ? WAIT_FOR_SLOW_COMMAND_NS : Long.MAX_VALUE;
     }
 
     /// Locks this slot, and releases all other locks.
@@ -168,8 +168,8 @@ public final class HeldSlots {
                 slot++;
                 continue;
             }
-            locks.unlockSlotsBelow(slot);
-            if (!awaitAfterBackingOff()) {
+            activeLocks.unlockSlotsBelow(slot);
+            if (!awaitContendedLock()) {
                 throw lockFailureError();
             }
             slot = 0;
@@ -181,23 +181,23 @@ public final class HeldSlots {
     /// for the other thread.
     ///
     /// @return whether to try again from the first lock
-    private boolean awaitAfterBackingOff() {
-        if (!mustBackOff) {
+    private boolean awaitContendedLock() {
+        if (!mustReleaseLocksAndRetry) {
             return false;
         }
-        mustBackOff = false;
+        mustReleaseLocksAndRetry = false;
         if (isOnWorkerThread) {
-            longCommands.wakeLockWaiters();
+            longRunningCommands.wakeLockWaiters();
         }
         if (!waitsWithoutTimeout) {
-            slotHeldBySlowCommand = locks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
-            return !isBlockedBySlowCommand() && locks.yieldToOutOfOrderWaiters();
+            slotHeldBySlowCommand = activeLocks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
+            return !isBlockedBySlowCommand() && activeLocks.yieldToOutOfOrderWaiters();
         }
-        locks.yieldToOutOfOrderWaiters();
+        activeLocks.yieldToOutOfOrderWaiters();
         if (!tryLock(awaitedSlot, false)) {
             return false;
         }
-        locks.unlock(awaitedSlot);
+        activeLocks.unlock(awaitedSlot);
         backOffTimeoutNs = SlotLocks.nextLockTimeoutNs(backOffTimeoutNs);
         return true;
     }
@@ -205,17 +205,17 @@ public final class HeldSlots {
     /// Tells other threads not to wait for the locks that are held now, or are taken until
     /// [#unmarkHeldBySlowCommand()].
     public void markHeldBySlowCommand() {
-        locks = locks.forLongCommands();
+        activeLocks = activeLocks.forLongCommands();
         if (singleLockedSlot != NO_SLOT) {
-            locks.markHeldForLong(singleLockedSlot);
+            activeLocks.markHeldForLong(singleLockedSlot);
         }
-        for (int i = 0; i < (holdsAllSlots ? HashSlot.COUNT : lockedCount); i++) {
-            locks.markHeldForLong(holdsAllSlots ? i : addedSlots[i]);
+        for (int i = 0; i < (holdsAllSlots ? HashSlot.COUNT : lockedSlotCount); i++) {
+            activeLocks.markHeldForLong(holdsAllSlots ? i : slotsToLock[i]);
         }
     }
 
     public void unmarkHeldBySlowCommand() {
-        locks = defaultLocks;
+        activeLocks = defaultLocks;
     }
 
     public boolean holdsAll() {
@@ -223,15 +223,15 @@ public final class HeldSlots {
     }
 
     public boolean holdsAny() {
-        return holdsAllSlots || singleLockedSlot != NO_SLOT || lockedCount > 0;
+        return holdsAllSlots || singleLockedSlot != NO_SLOT || lockedSlotCount > 0;
     }
 
     boolean holds(int slot) {
         if (holdsAllSlots || singleLockedSlot == slot) {
             return true;
         }
-        for (int i = 0; i < lockedCount; i++) {
-            if (addedSlots[i] == slot) {
+        for (int i = 0; i < lockedSlotCount; i++) {
+            if (slotsToLock[i] == slot) {
                 return true;
             }
         }
@@ -244,28 +244,28 @@ public final class HeldSlots {
     }
 
     /// Adds a slot to the set, unless it is there already.
-    public void add(int slot) {
-        if (addedSlotCount == addedSlots.length) {
+    public void addSlotToLock(int slot) {
+        if (slotsToLockCount == slotsToLock.length) {
             sortAndDeduplicate();
-            if (addedSlotCount > addedSlots.length / 2) {
-                addedSlots = Arrays.copyOf(addedSlots, addedSlots.length * 2);
+            if (slotsToLockCount > slotsToLock.length / 2) {
+                slotsToLock = Arrays.copyOf(slotsToLock, slotsToLock.length * 2);
             }
         }
-        addedSlots[addedSlotCount++] = slot;
+        slotsToLock[slotsToLockCount++] = slot;
     }
 
     /// The slot that was added first. At least one must have been added.
     int firstAddedSlot() {
-        return addedSlots[0];
+        return slotsToLock[0];
     }
 
     boolean hasSingleAddedSlot() {
-        for (int i = 1; i < addedSlotCount; i++) {
-            if (addedSlots[i] != addedSlots[0]) {
+        for (int i = 1; i < slotsToLockCount; i++) {
+            if (slotsToLock[i] != slotsToLock[0]) {
                 return false;
             }
         }
-        return addedSlotCount > 0;
+        return slotsToLockCount > 0;
     }
 
     /// Locks the slots that were added.
@@ -283,22 +283,22 @@ public final class HeldSlots {
     boolean tryLockAddedSlots() {
         sortAndDeduplicate();
         backOffTimeoutNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
-        while (lockedCount < addedSlotCount) {
-            if (tryLock(addedSlots[lockedCount], lockedCount > 0)) {
-                lockedCount++;
+        while (lockedSlotCount < slotsToLockCount) {
+            if (tryLock(slotsToLock[lockedSlotCount], lockedSlotCount > 0)) {
+                lockedSlotCount++;
                 continue;
             }
             unlockAddedSlots();
-            if (!awaitAfterBackingOff()) {
-                addedSlotCount = 0;
+            if (!awaitContendedLock()) {
+                slotsToLockCount = 0;
                 return false;
             }
         }
         return true;
     }
 
-    /// Like [#tryLockAddedSlots()], but even a thread [without a timeout][#disableTimeout()] does not wait for a
-    /// slow command.
+    /// Like [#tryLockAddedSlots()], but even a thread [without a timeout][#disableLockTimeout()] does not wait for
+    /// a slow command.
     boolean tryLockUnlessSlowCommandHolds() {
         neverWaitsForSlowCommands = true;
         try {
@@ -309,29 +309,29 @@ public final class HeldSlots {
     }
 
     private void unlockAddedSlots() {
-        while (lockedCount > 0) {
-            locks.unlock(addedSlots[--lockedCount]);
+        while (lockedSlotCount > 0) {
+            activeLocks.unlock(slotsToLock[--lockedSlotCount]);
         }
     }
 
     /// Takes one more lock, out of order. See [SlotLocks#tryLockOutOfOrder].
     ///
-    /// @param isUsable checked once the slot is locked
+    /// @param isSlotStillServed checked once the slot is locked
     /// @return false, without the lock, if the wait timed out or the slot is not usable
-    boolean tryLockExtraSlot(int slot, long waitNs, BooleanSupplier isUsable) {
-        if (!locks.tryLockOutOfOrder(slot, waitNs)) {
+    boolean tryLockExtraSlot(int slot, long waitNs, BooleanSupplier isSlotStillServed) {
+        if (!activeLocks.tryLockOutOfOrder(slot, waitNs)) {
             return false;
         }
-        if (!isUsable.getAsBoolean()) {
-            locks.unlock(slot);
+        if (!isSlotStillServed.getAsBoolean()) {
+            activeLocks.unlock(slot);
             return false;
         }
-        assert lockedCount == addedSlotCount : "a set is being added to";
-        if (addedSlotCount == addedSlots.length) {
-            addedSlots = Arrays.copyOf(addedSlots, addedSlots.length * 2);
+        assert lockedSlotCount == slotsToLockCount : "a set is being added to";
+        if (slotsToLockCount == slotsToLock.length) {
+            slotsToLock = Arrays.copyOf(slotsToLock, slotsToLock.length * 2);
         }
-        addedSlots[addedSlotCount++] = slot;
-        lockedCount++;
+        slotsToLock[slotsToLockCount++] = slot;
+        lockedSlotCount++;
         return true;
     }
 
@@ -340,57 +340,59 @@ public final class HeldSlots {
     /// @param waitNs how long to wait for each lock
     /// @return false if a wait timed out; this thread then holds the same locks as before
     boolean tryLockAllOtherSlots(long waitNs) {
-        var before = new BitSet(HashSlot.COUNT);
+        var alreadyLockedSlots = new BitSet(HashSlot.COUNT);
         if (singleLockedSlot != NO_SLOT) {
-            before.set(singleLockedSlot);
+            alreadyLockedSlots.set(singleLockedSlot);
         }
-        for (int i = 0; i < lockedCount; i++) {
-            before.set(addedSlots[i]);
+        for (int i = 0; i < lockedSlotCount; i++) {
+            alreadyLockedSlots.set(slotsToLock[i]);
         }
-        for (int slot = before.nextClearBit(0); slot < HashSlot.COUNT; slot = before.nextClearBit(slot + 1)) {
-            if (!locks.tryLockOutOfOrder(slot, waitNs)) {
-                for (int taken = before.previousClearBit(slot - 1);
-                        taken >= 0;
-                        taken = before.previousClearBit(taken - 1)) {
-                    locks.unlock(taken);
+        for (int slot = alreadyLockedSlots.nextClearBit(0);
+                slot < HashSlot.COUNT;
+                slot = alreadyLockedSlots.nextClearBit(slot + 1)) {
+            if (!activeLocks.tryLockOutOfOrder(slot, waitNs)) {
+                for (int lockedSlot = alreadyLockedSlots.previousClearBit(slot - 1);
+                        lockedSlot >= 0;
+                        lockedSlot = alreadyLockedSlots.previousClearBit(lockedSlot - 1)) {
+                    activeLocks.unlock(lockedSlot);
                 }
                 return false;
             }
         }
         singleLockedSlot = NO_SLOT;
-        addedSlotCount = 0;
-        lockedCount = 0;
+        slotsToLockCount = 0;
+        lockedSlotCount = 0;
         holdsAllSlots = true;
         return true;
     }
 
     private void sortAndDeduplicate() {
-        Arrays.sort(addedSlots, 0, addedSlotCount);
-        int kept = 0;
-        for (int i = 0; i < addedSlotCount; i++) {
-            if (kept == 0 || addedSlots[kept - 1] != addedSlots[i]) {
-                addedSlots[kept++] = addedSlots[i];
+        Arrays.sort(slotsToLock, 0, slotsToLockCount);
+        int distinctCount = 0;
+        for (int i = 0; i < slotsToLockCount; i++) {
+            if (distinctCount == 0 || slotsToLock[distinctCount - 1] != slotsToLock[i]) {
+                slotsToLock[distinctCount++] = slotsToLock[i];
             }
         }
-        addedSlotCount = kept;
+        slotsToLockCount = distinctCount;
     }
 
     /// The slot of the set, or [Frame#NO_SLOT] if it has several.
-    int onlySlot() {
-        return addedSlotCount == 1 ? addedSlots[0] : Frame.NO_SLOT;
+    int soleSlotOrNone() {
+        return slotsToLockCount == 1 ? slotsToLock[0] : Frame.NO_SLOT;
     }
 
     /// Releases all locks, and clears the set.
     public void release() {
         if (singleLockedSlot != NO_SLOT) {
-            locks.unlock(singleLockedSlot);
+            activeLocks.unlock(singleLockedSlot);
             singleLockedSlot = NO_SLOT;
         }
         if (holdsAllSlots) {
             holdsAllSlots = false;
-            locks.unlockAll();
+            activeLocks.unlockAll();
         }
         unlockAddedSlots();
-        addedSlotCount = 0;
+        slotsToLockCount = 0;
     }
 }

@@ -34,7 +34,7 @@ public final class InternalClient implements AutoCloseable {
 
     private static final int EMPTY_ARGUMENT_BYTES = "$0\r\n\r\n".length();
 
-    /// The limits of [#writeUnlink]. Its last key may exceed the size.
+    /// The limits of [#bufferUnlinkOfSlotKeys]. Its last key may exceed the size.
     private static final int UNLINK_KEYS_MAX = 100;
 
     private static final int UNLINK_BYTES_MAX = 64 << 10;
@@ -57,14 +57,14 @@ public final class InternalClient implements AutoCloseable {
     }
 
     /// Makes its commands see expired keys, because they repeat those of another node, which decides when keys expire.
-    public InternalClient withoutExpiry() {
+    public InternalClient disableExpiry() {
         session.options().setImportSource(true);
         return this;
     }
 
     /// Makes its commands fail unless their slot has moved away. That is checked while the slot is locked.
     public InternalClient restrictToMovedAwaySlots() {
-        session.options().limitToMovedSlots();
+        session.options().limitToMovedAwaySlots();
         return this;
     }
 
@@ -75,7 +75,7 @@ public final class InternalClient implements AutoCloseable {
 
     /// An upper limit for the heap memory of the parsed commands, while those in [#commandBuffer()] run or are
     /// held back.
-    public long parsedBytesMax() {
+    public long parsingHeapBytesMax() {
         return Requests.PEAK_HEAP_BYTES_PER_ARGUMENT
                 * Math.min(commandBuffer.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
     }
@@ -103,24 +103,28 @@ public final class InternalClient implements AutoCloseable {
             throws InterruptedException {
         session.selectDb(database);
         session.reply().truncate(0);
-        long from = commandBuffer.address();
-        long end = from + commandBuffer.size();
-        while (from < end) {
+        long nextAddress = commandBuffer.address();
+        long endAddress = nextAddress + commandBuffer.size();
+        while (nextAddress < endAddress) {
             requests.clear();
             reader.forgetIncompleteRequest();
-            reader.read(from, end, requests, end - from > BATCH_BYTES_MAX ? 1 : BATCH_REQUESTS_MAX);
+            reader.read(
+                    nextAddress,
+                    endAddress,
+                    requests,
+                    endAddress - nextAddress > BATCH_BYTES_MAX ? 1 : BATCH_REQUESTS_MAX);
             if (requests.count() == 0) {
                 throw new IllegalArgumentException("a command is incomplete, malformed, or has too many arguments");
             }
             if (session.options().isImportSource()) {
                 requireDataCommands();
             }
-            int done = dispatcher.run(session, requests);
+            int completedCount = dispatcher.run(session, requests);
             if (session.isClosing()) {
                 throw new IllegalArgumentException("the reply to a command is too large");
             }
-            if (done > 0) {
-                from = requests.endAddress(done - 1);
+            if (completedCount > 0) {
+                nextAddress = requests.endAddress(completedCount - 1);
             } else {
                 Thread.sleep(RETRY_DELAY_MS);
                 cancelWait();
@@ -146,43 +150,43 @@ public final class InternalClient implements AutoCloseable {
 
     /// This session is not notified when a pause ends, so it tries again after a while.
     private void cancelWait() {
-        var waiting = session.currentWait();
-        if (waiting != null) {
-            waiting.cancel();
-            session.wake();
+        var currentWait = session.currentWait();
+        if (currentWait != null) {
+            currentWait.cancel();
+            session.endWaitAndResume();
         }
     }
 
     /// Writes an UNLINK for some keys of a slot, including expired keys.
     ///
     /// @return the number of keys; if it is 0, nothing was written
-    public int writeUnlink(int database, int slot) {
+    public int bufferUnlinkOfSlotKeys(int database, int slot) {
         if (keyspace.keyCount(database, slot) == 0) {
             return 0;
         }
-        int start = commandBuffer.size();
+        int commandStartIndex = commandBuffer.size();
         commandBuffer.bulk("UNLINK");
-        var count = new int[1];
+        var keyCount = new int[1];
         var access = dispatcher.access();
         keyspace.locks().lock(slot);
         try {
             access.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
             access.setReadsRemoveExpiredKeys(false);
             access.keys().visitKeysInSlot(slot, UNLINK_KEYS_MAX, (key, type) -> {
-                if (commandBuffer.size() - start < UNLINK_BYTES_MAX) {
+                if (commandBuffer.size() - commandStartIndex < UNLINK_BYTES_MAX) {
                     commandBuffer.bulk(key);
-                    count[0]++;
+                    keyCount[0]++;
                 }
             });
         } finally {
             keyspace.locks().unlock(slot);
         }
-        if (count[0] == 0) {
-            commandBuffer.truncate(start);
+        if (keyCount[0] == 0) {
+            commandBuffer.truncate(commandStartIndex);
         } else {
-            commandBuffer.insertArrayHeader(start, 1 + count[0]);
+            commandBuffer.insertArrayHeader(commandStartIndex, 1 + keyCount[0]);
         }
-        return count[0];
+        return keyCount[0];
     }
 
     /// The journal position after this client's last change.

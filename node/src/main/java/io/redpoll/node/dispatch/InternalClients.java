@@ -15,7 +15,7 @@ public final class InternalClients {
     private final Dispatchers dispatchers;
     private final Keyspace keyspace;
     private final Queue<Dispatcher> idleDispatchers = new ConcurrentLinkedQueue<>();
-    private final Semaphore permits = new Semaphore(OPEN_CLIENTS_MAX);
+    private final Semaphore openClientPermits = new Semaphore(OPEN_CLIENTS_MAX);
 
     public InternalClients(Dispatchers dispatchers, Keyspace keyspace) {
         this.dispatchers = dispatchers;
@@ -24,17 +24,18 @@ public final class InternalClients {
 
     /// Opens a client, which the caller must close.
     public InternalClient open() throws TooManyClientsException {
-        if (!permits.tryAcquire()) {
+        if (!openClientPermits.tryAcquire()) {
             throw new TooManyClientsException();
         }
-        var idle = idleDispatchers.poll();
-        return new InternalClient(this, idle != null ? idle : dispatchers.createInternal(), keyspace);
+        var idleDispatcher = idleDispatchers.poll();
+        return new InternalClient(
+                this, idleDispatcher != null ? idleDispatcher : dispatchers.createForInternalClient(), keyspace);
     }
 
     /// Takes back the dispatcher of a client that is being closed.
     void release(Dispatcher dispatcher) {
         dispatcher.releaseCachedBlocks();
         idleDispatchers.add(dispatcher);
-        permits.release();
+        openClientPermits.release();
     }
 }

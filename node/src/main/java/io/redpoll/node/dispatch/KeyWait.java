@@ -46,31 +46,31 @@ final class KeyWait implements Waiting {
     /// Errors can repeat long names, and those of all clients may wait for an event loop without a charge.
     static final int ERROR_BYTES_MAX = 512;
 
-    private final KeyWaits waits;
-    private final ClientLoop loop;
+    private final KeyWaits keyWaits;
+    private final ClientLoop clientLoop;
     private final Counters counters;
     private final Session session;
     private final Command command;
     private final AwaitedKeys awaitedKeys;
     private final int db;
     private final int respVersion;
-    private final int slot;
-    private final int[] otherSlots;
+    private final int firstKeySlot;
+    private final int[] nonAwaitedKeySlots;
     private final List<KeyWaits.Entry> queueEntries = new ArrayList<>(1);
     private final int requestBytes;
-    private @Nullable ByteBuf request;
+    private @Nullable ByteBuf encodedRequest;
     private volatile boolean isRedirectPending;
 
     // Guarded by this object's monitor.
-    private long heapBytes;
+    private long chargedHeapBytes;
     private @Nullable Thread claimingThread;
     private long claimedAtNs;
-    private @Nullable Runnable pendingEndTask;
-    private @Nullable Set<KeyWaits.Queue> pendingRetries;
+    private @Nullable Runnable endTaskAfterClaim;
+    private @Nullable Set<KeyWaits.Queue> retriesAfterClaim;
 
     /// The keys that are still to be retried; null unless retries are deferred. Changed under this object's
     /// monitor.
-    private volatile @Nullable SequencedSet<KeyWaits.Queue> deferredQueues;
+    private volatile @Nullable SequencedSet<KeyWaits.Queue> deferredRetryQueues;
 
     /// Used only by the session's event loop.
     private @Nullable Future<?> timeoutTask;
@@ -78,46 +78,53 @@ final class KeyWait implements Waiting {
     /// Used only by the session's event loop.
     private @Nullable Future<?> nextRetryTask;
 
-    /// @param otherSlots the slots of keys that the command needs but does not wait for
-    KeyWait(KeyWaits waits, ClientLoop loop, Counters counters, Call call, AwaitedKeys awaitedKeys, int[] otherSlots) {
-        this.heapBytes = KeyWaits.estimateHeapBytes(call, awaitedKeys);
+    /// @param nonAwaitedKeySlots the slots of keys that the command needs but does not wait for
+    KeyWait(
+            KeyWaits keyWaits,
+            ClientLoop clientLoop,
+            Counters counters,
+            Call call,
+            AwaitedKeys awaitedKeys,
+            int[] nonAwaitedKeySlots) {
+        this.chargedHeapBytes = KeyWaits.estimateHeapBytes(call, awaitedKeys);
         call.memory()
                 .reserveOffHeap(
                         call.command().isWrite ? 0 : call.argumentBytesFrom(0)); // a write has done that already
         this.session = call.session().delegation().clientSession();
-        session.chargeHeap(heapBytes); // before anything changes, because both may throw
-        this.waits = waits;
-        this.loop = loop;
+        session.chargeHeap(chargedHeapBytes); // before anything changes, because both may throw
+        this.keyWaits = keyWaits;
+        this.clientLoop = clientLoop;
         this.counters = counters;
         this.command = call.command();
         this.awaitedKeys = awaitedKeys;
         this.db = call.session().db();
         this.respVersion = call.reply().protocol();
-        this.slot = call.at(awaitedKeys.firstKeyIndex()).slot();
-        this.otherSlots = otherSlots;
-        var copy = encodeRequest(call);
-        this.requestBytes = copy.capacity();
-        this.request = copy;
+        this.firstKeySlot = call.at(awaitedKeys.firstKeyIndex()).slot();
+        this.nonAwaitedKeySlots = nonAwaitedKeySlots;
+        var requestCopy = encodeRequest(call);
+        this.requestBytes = requestCopy.capacity();
+        this.encodedRequest = requestCopy;
     }
 
     private static ByteBuf encodeRequest(Call call) {
-        var text = new RespWriter(ByteBufAllocator.DEFAULT);
-        text.array(call.count());
+        var requestWriter = new RespWriter(ByteBufAllocator.DEFAULT);
+        requestWriter.array(call.count());
         for (int i = 0; i < call.count(); i++) {
-            text.bulk(call.at(i));
+            requestWriter.bulk(call.at(i));
         }
-        return Objects.requireNonNull(text.takeBuffer());
+        return Objects.requireNonNull(requestWriter.takeBuffer());
     }
 
     /// Begins to wait. Called on the session's event loop, with the locks of the keys held.
-    void begin(Call call) {
+    void beginWaiting(Call call) {
         session.beginWait(this);
-        waits.joinQueues(this, call);
+        keyWaits.joinQueues(this, call);
         startTimers();
     }
 
-    /// Like [#begin(Call)], on a worker thread. The event loop learns of the wait before any thread can end it.
-    synchronized void beginOnWorker(Call call, CommandOrigin origin) {
+    /// Like [#beginWaiting(Call)], on a worker thread. The event loop learns of the wait before any thread can end
+    /// it.
+    synchronized void beginWaitingOnWorker(Call call, CommandOrigin origin) {
         session.connection().execute(() -> {
             if (origin.blockClientOn(this)) {
                 startTimers();
@@ -125,39 +132,41 @@ final class KeyWait implements Waiting {
                 cancel();
             }
         });
-        waits.joinQueues(this, call);
+        keyWaits.joinQueues(this, call);
     }
 
     private void startTimers() {
         if (awaitedKeys.timeoutMs() > 0) {
-            timeoutTask = session.connection().schedule(() -> unblock(null), awaitedKeys.timeoutMs());
+            timeoutTask = session.connection().schedule(() -> tryUnblock(null), awaitedKeys.timeoutMs());
         }
         scheduleRetry();
     }
 
     private void scheduleRetry() {
-        var delayMs = awaitedKeys.nextRetryDelayMs();
-        if (delayMs != null) {
+        var retryDelaySupplier = awaitedKeys.nextRetryDelayMs();
+        if (retryDelaySupplier != null) {
             nextRetryTask = session.connection()
-                    .schedule(this::retryUnchangedKeys, Math.clamp(delayMs.getAsLong(), RETRY_MS_MIN, RETRY_MS_MAX));
+                    .schedule(
+                            this::retryAllKeysOnTimer,
+                            Math.clamp(retryDelaySupplier.getAsLong(), RETRY_MS_MIN, RETRY_MS_MAX));
         }
     }
 
     /// Retries the command on each of its keys, although none has changed, and schedules the next retry until the
     /// wait is over. All clients of a key are served together, so another client's retry may have made this one
     /// unnecessary.
-    private void retryUnchangedKeys() {
-        retryNextKey(waits.queuesOfWait(this).iterator());
+    private void retryAllKeysOnTimer() {
+        retryNextKey(keyWaits.queuesOfWait(this).iterator());
     }
 
     /// Each key has a turn of the event loop, so that it serves other clients between thousands of them.
     private void retryNextKey(Iterator<KeyWaits.Queue> queues) {
-        var delayMs = awaitedKeys.nextRetryDelayMs();
-        if (delayMs == null || hasEnded()) {
+        var retryDelaySupplier = awaitedKeys.nextRetryDelayMs();
+        if (retryDelaySupplier == null || hasEnded()) {
             return;
         }
-        if (queues.hasNext() && delayMs.getAsLong() <= 0) {
-            loop.retryBlockedClients(queues.next(), null);
+        if (queues.hasNext() && retryDelaySupplier.getAsLong() <= 0) {
+            clientLoop.retryBlockedClients(queues.next(), null);
             var _ = session.connection().schedule(() -> retryNextKey(queues), 0);
         } else {
             scheduleRetry();
@@ -165,28 +174,29 @@ final class KeyWait implements Waiting {
     }
 
     private synchronized boolean hasEnded() {
-        return request == null;
+        return encodedRequest == null;
     }
 
     /// Called after a retry that has not ended the wait. A retry takes time for all keys of the command, so the
     /// time for a change of all of them is quadratic. With many keys, further retries therefore take one turn of
     /// the client's event loop each, until none is left.
     synchronized void onRetryFoundNothing() {
-        long otherKeys = (long) awaitedKeys.lastKeyIndex() - awaitedKeys.firstKeyIndex();
-        if (deferredQueues == null
-                && (otherKeys >= IMMEDIATE_RETRY_KEYS_MAX || otherKeys * requestBytes > IMMEDIATE_RETRY_BYTES_MAX)) {
-            deferredQueues = new LinkedHashSet<>();
+        long otherKeyCount = (long) awaitedKeys.lastKeyIndex() - awaitedKeys.firstKeyIndex();
+        if (deferredRetryQueues == null
+                && (otherKeyCount >= IMMEDIATE_RETRY_KEYS_MAX
+                        || otherKeyCount * requestBytes > IMMEDIATE_RETRY_BYTES_MAX)) {
+            deferredRetryQueues = new LinkedHashSet<>();
             var _ = session.connection().schedule(this::runDeferredRetry, 0);
         }
     }
 
     /// Queues a retry for a key; false if the caller must retry now. See [#onRetryFoundNothing()].
     boolean tryDeferRetry(KeyWaits.Queue queue) {
-        if (deferredQueues == null) {
+        if (deferredRetryQueues == null) {
             return false;
         }
         synchronized (this) {
-            var queues = deferredQueues;
+            var queues = deferredRetryQueues;
             if (queues != null) {
                 queues.add(queue);
             }
@@ -198,14 +208,14 @@ final class KeyWait implements Waiting {
         var queue = pollDeferredQueue();
         if (queue != null) {
             var _ = session.connection().schedule(this::runDeferredRetry, 0);
-            loop.retryBlockedClients(queue, this);
+            clientLoop.retryBlockedClients(queue, this);
         }
     }
 
     private synchronized KeyWaits.@Nullable Queue pollDeferredQueue() {
-        var queues = deferredQueues;
+        var queues = deferredRetryQueues;
         if (queues == null || queues.isEmpty()) {
-            deferredQueues = null;
+            deferredRetryQueues = null;
             return null;
         }
         return queues.removeFirst();
@@ -231,8 +241,8 @@ final class KeyWait implements Waiting {
         return respVersion;
     }
 
-    int[] otherSlots() {
-        return otherSlots;
+    int[] nonAwaitedKeySlots() {
+        return nonAwaitedKeySlots;
     }
 
     /// Guarded by the monitor of [KeyWaits].
@@ -246,34 +256,34 @@ final class KeyWait implements Waiting {
     ///     that case, the queue is retried afterwards
     synchronized @Nullable ByteBuf claimForCurrentThread(KeyWaits.Queue queue) {
         if (!awaitClaimRelease()) {
-            if (pendingRetries == null) {
-                pendingRetries = new LinkedHashSet<>();
+            if (retriesAfterClaim == null) {
+                retriesAfterClaim = new LinkedHashSet<>();
             }
-            pendingRetries.add(queue);
+            retriesAfterClaim.add(queue);
             return null;
         }
-        if (request == null) {
+        if (encodedRequest == null) {
             return null;
         }
         claimingThread = Thread.currentThread();
         claimedAtNs = System.nanoTime();
-        return request.retain();
+        return encodedRequest.retain();
     }
 
     /// Ends a claim, and does the work that other threads have left meanwhile.
     ///
-    /// @param claimed the result of [#claimForCurrentThread]
+    /// @param claimedRequest the result of [#claimForCurrentThread]
     /// @return whether the wait is over
-    synchronized boolean releaseClaim(ByteBuf claimed) {
-        claimed.release();
+    synchronized boolean releaseClaim(ByteBuf claimedRequest) {
+        claimedRequest.release();
         claimingThread = null;
         notifyAll();
-        if (pendingEndTask != null) {
-            pendingEndTask.run();
+        if (endTaskAfterClaim != null) {
+            endTaskAfterClaim.run();
         }
-        if (pendingRetries != null) {
-            pendingRetries.forEach(waits::scheduleRetry);
-            pendingRetries = null;
+        if (retriesAfterClaim != null) {
+            retriesAfterClaim.forEach(keyWaits::scheduleRetry);
+            retriesAfterClaim = null;
         }
         return hasEnded();
     }
@@ -281,7 +291,7 @@ final class KeyWait implements Waiting {
     /// Returns false if another thread still serves the client.
     private synchronized boolean awaitClaimRelease() {
         try {
-            while (request != null && claimingThread != null && !claimingThread.equals(Thread.currentThread())) {
+            while (encodedRequest != null && claimingThread != null && !claimingThread.equals(Thread.currentThread())) {
                 long leftNs = claimedAtNs + CLAIM_RELEASE_TIMEOUT_NS - System.nanoTime();
                 if (leftNs <= 0) {
                     return false;
@@ -297,7 +307,7 @@ final class KeyWait implements Waiting {
 
     /// Tries again to serve the clients of a queue. Called on the event loop of this client.
     void retry(KeyWaits.Queue queue) {
-        loop.retryBlockedClients(queue, null);
+        clientLoop.retryBlockedClients(queue, null);
     }
 
     /// In cluster mode: ends the wait if its keys are served elsewhere. While the owner is unknown, the wait continues.
@@ -308,34 +318,35 @@ final class KeyWait implements Waiting {
         isRedirectPending = true;
         session.connection().execute(() -> {
             isRedirectPending = false;
-            var redirect =
-                    session.currentWait() == this ? Route.checkBlockedClient(slot, command, session, state) : null;
+            var redirect = session.currentWait() == this
+                    ? Route.checkBlockedClient(firstKeySlot, command, session, state)
+                    : null;
             if (redirect != null && !Route.isRetrySignal(redirect)) {
-                unblock(redirect);
+                tryUnblock(redirect);
             }
         });
     }
 
     /// Ends the wait with the reply of a retry.
     ///
-    /// @param position the journal position after the retry's changes; 0 if there were none
+    /// @param journalPosition the journal position after the retry's changes; 0 if there were none
     /// @param masterGeneration the number of this node's period as master in which the retry ran
-    synchronized void completeWithReply(@Nullable ByteBuf reply, long position, long masterGeneration) {
-        if (request != null) { // the client may have left meanwhile
+    synchronized void completeWithReply(@Nullable ByteBuf reply, long journalPosition, long masterGeneration) {
+        if (encodedRequest != null) { // the client may have left meanwhile
             leaveQueues();
         }
         long replyBytes = reply == null ? 0 : reply.capacity();
-        waits.undeliveredReplyBytes.addAndGet(replyBytes);
+        keyWaits.undeliveredReplyBytes.addAndGet(replyBytes);
         session.connection().execute(() -> {
-            waits.undeliveredReplyBytes.addAndGet(-replyBytes);
+            keyWaits.undeliveredReplyBytes.addAndGet(-replyBytes);
             if (session.currentWait() != this) {
                 if (reply != null) {
                     reply.release();
                 }
                 return;
             }
-            if (position > 0) {
-                session.replyDependencies().noteLastWritePosition(position);
+            if (journalPosition > 0) {
+                session.replyDependencies().noteLastWritePosition(journalPosition);
             }
             if (reply != null) {
                 session.replyDependencies().noteDataRead(masterGeneration);
@@ -362,32 +373,32 @@ final class KeyWait implements Waiting {
     }
 
     @Override
-    public boolean unblock(@Nullable CommandException error) {
+    public boolean tryUnblock(@Nullable CommandException error) {
         return endWithErrorOrNil(error, () -> {});
     }
 
     /// Returns false also if another thread is slow to serve the client. If that finds nothing, the wait ends then.
     private synchronized boolean endWithErrorOrNil(@Nullable CommandException error, Runnable beforeReply) {
         if (!awaitClaimRelease()) {
-            if (pendingEndTask == null) {
-                pendingEndTask = () -> endWithErrorOrNil(error, beforeReply);
+            if (endTaskAfterClaim == null) {
+                endTaskAfterClaim = () -> endWithErrorOrNil(error, beforeReply);
             }
             return false;
         }
-        if (request == null) {
+        if (encodedRequest == null) {
             return false;
         }
         leaveQueues();
         if (error != null) {
-            counters.countErrorReply(error.code());
+            counters.countErrorReply(error.errorCode());
         }
-        var text = error == null
+        var errorBytes = error == null
                 ? null
                 : Arrays.copyOf(error.wireBytes(), Math.min(error.wireBytes().length, ERROR_BYTES_MAX));
         session.connection().execute(() -> {
             if (session.currentWait() == this) {
                 beforeReply.run();
-                replyErrorOrNil(text);
+                replyErrorOrNil(errorBytes);
                 resumeSession();
             }
         });
@@ -406,10 +417,10 @@ final class KeyWait implements Waiting {
     }
 
     private void resumeSession() {
-        loop.onUnblocked(command);
+        clientLoop.onUnblocked(command);
         releaseHeap();
         cancelTimers();
-        session.wake();
+        session.endWaitAndResume();
     }
 
     @Override
@@ -419,7 +430,7 @@ final class KeyWait implements Waiting {
 
     @Override
     public synchronized void cancel() {
-        if (request != null) {
+        if (encodedRequest != null) {
             leaveQueues();
         }
         releaseHeap();
@@ -427,30 +438,30 @@ final class KeyWait implements Waiting {
     }
 
     private void leaveQueues() {
-        var bytes = request;
-        request = null;
-        deferredQueues = null;
-        if (bytes != null) {
-            bytes.release();
+        var requestBuffer = encodedRequest;
+        encodedRequest = null;
+        deferredRetryQueues = null;
+        if (requestBuffer != null) {
+            requestBuffer.release();
         }
-        waits.leaveQueues(this);
+        keyWaits.leaveQueues(this);
     }
 
     /// Not part of [#leaveQueues()]: the task that ends the wait keeps it in the heap, and the event loop may be
     /// busy.
     private synchronized void releaseHeap() {
-        session.chargeHeap(-heapBytes);
-        heapBytes = 0;
+        session.chargeHeap(-chargedHeapBytes);
+        chargedHeapBytes = 0;
     }
 
     private void cancelTimers() {
-        var pending = timeoutTask;
-        if (pending != null) {
-            pending.cancel(false);
+        var timeoutFuture = timeoutTask;
+        if (timeoutFuture != null) {
+            timeoutFuture.cancel(false);
         }
-        var retry = nextRetryTask;
-        if (retry != null) {
-            retry.cancel(false);
+        var retryFuture = nextRetryTask;
+        if (retryFuture != null) {
+            retryFuture.cancel(false);
         }
     }
 }

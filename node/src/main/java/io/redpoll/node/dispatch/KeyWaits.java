@@ -46,12 +46,12 @@ public final class KeyWaits implements KeyspaceObserver {
         volatile byte[] key;
 
         /// Whether the clients are to be [served by a worker][Offloader#serveBlockedClients].
-        volatile boolean needsWorker;
+        volatile boolean needsWorkerThread;
 
         private final int slot;
-        private @Nullable Entry first;
-        private @Nullable Entry last;
-        private int waitersFailingOnDeletion;
+        private @Nullable Entry firstEntry;
+        private @Nullable Entry lastEntry;
+        private int failOnDeletionWaiterCount;
         private volatile boolean isRetryPostponed;
 
         private Queue(int db, byte[] key, int slot) {
@@ -80,35 +80,35 @@ public final class KeyWaits implements KeyspaceObserver {
         final SequencedSet<Queue> queues = new LinkedHashSet<>();
 
         /// Whether a task without a delay was started for them.
-        boolean hasImmediateTask;
+        boolean isImmediateRetryScheduled;
     }
 
-    private final ServingState state;
+    private final ServingState servingState;
 
     /// The size of the replies that have not reached their clients' event loops yet.
     final AtomicLong undeliveredReplyBytes = new AtomicLong();
 
     /// Linked, because walking a plain hash table takes as long as at its largest size.
-    private final Map<NamedKey, Queue> queueOfKey = new LinkedHashMap<>();
+    private final Map<NamedKey, Queue> queuesByKey = new LinkedHashMap<>();
 
-    private final Set<KeyWait> waits = new LinkedHashSet<>();
+    private final Set<KeyWait> activeWaits = new LinkedHashSet<>();
     /// The queues that are to be retried, by their first client.
-    private final Map<KeyWait, Retries> retriesOfWait = new HashMap<>();
+    private final Map<KeyWait, Retries> retriesByWait = new HashMap<>();
 
     private final Runnable retryPostponedTask = this::retryPostponedQueues;
     private final AtomicIntegerArray entryCountBySlot = new AtomicIntegerArray(HashSlot.COUNT);
     private volatile boolean hasWaits;
 
-    public KeyWaits(ServingState state) {
-        this.state = state;
+    public KeyWaits(ServingState servingState) {
+        this.servingState = servingState;
     }
 
     /// Estimates the heap memory that a wait will need.
     ///
     /// @throws CommandException if a key is too long to be waited for
-    static long estimateHeapBytes(Call call, AwaitedKeys awaited) {
+    static long estimateHeapBytes(Call call, AwaitedKeys awaitedKeys) {
         long bytes = 0;
-        for (int i = awaited.firstKeyIndex(); i <= awaited.lastKeyIndex(); i++) {
+        for (int i = awaitedKeys.firstKeyIndex(); i <= awaitedKeys.lastKeyIndex(); i++) {
             if (call.at(i).length() > Slice.TEXT_BYTES_MAX) {
                 throw CommandException.ARGUMENT_TOO_LONG;
             }
@@ -129,28 +129,28 @@ public final class KeyWaits implements KeyspaceObserver {
 
     /// Adds the client to the end of the queue of each of its keys.
     synchronized void joinQueues(KeyWait wait, Call call) {
-        var awaited = wait.awaitedKeys();
-        for (int i = awaited.firstKeyIndex(); i <= awaited.lastKeyIndex(); i++) {
+        var awaitedKeys = wait.awaitedKeys();
+        for (int i = awaitedKeys.firstKeyIndex(); i <= awaitedKeys.lastKeyIndex(); i++) {
             var key = call.at(i);
-            var queue = queueOfKey.computeIfAbsent(
-                    NamedKey.of(wait.db(), key), named -> new Queue(named.db, named.name, key.slot()));
-            var last = queue.last;
+            var queue = queuesByKey.computeIfAbsent(
+                    NamedKey.of(wait.db(), key), named -> new Queue(named.db, named.keyBytes, key.slot()));
+            var last = queue.lastEntry;
             if (last != null && last.wait == wait) {
                 continue;
             }
             var entry = new Entry(wait, queue);
             entry.previous = last;
             if (last == null) {
-                queue.first = entry;
+                queue.firstEntry = entry;
             } else {
                 last.next = entry;
             }
-            queue.last = entry;
-            queue.waitersFailingOnDeletion += awaited.failsOnKeyDeletion() ? 1 : 0;
+            queue.lastEntry = entry;
+            queue.failOnDeletionWaiterCount += awaitedKeys.failsOnKeyDeletion() ? 1 : 0;
             entryCountBySlot.getAndIncrement(key.slot());
             wait.queueEntries().add(entry);
         }
-        waits.add(wait);
+        activeWaits.add(wait);
         hasWaits = true;
     }
 
@@ -160,9 +160,9 @@ public final class KeyWaits implements KeyspaceObserver {
             unlinkEntry(entry);
         }
         wait.queueEntries().clear();
-        waits.remove(wait);
-        hasWaits = !waits.isEmpty();
-        var retries = retriesOfWait.isEmpty() ? null : retriesOfWait.remove(wait);
+        activeWaits.remove(wait);
+        hasWaits = !activeWaits.isEmpty();
+        var retries = retriesByWait.isEmpty() ? null : retriesByWait.remove(wait);
         if (retries != null) {
             retries.queues.forEach(this::scheduleRetry);
         }
@@ -170,36 +170,36 @@ public final class KeyWaits implements KeyspaceObserver {
 
     private void unlinkEntry(Entry entry) {
         var queue = entry.queue;
-        var before = entry.previous;
-        var following = entry.next;
-        if (before == null) {
-            queue.first = following;
+        var previousEntry = entry.previous;
+        var nextEntry = entry.next;
+        if (previousEntry == null) {
+            queue.firstEntry = nextEntry;
         } else {
-            before.next = following;
+            previousEntry.next = nextEntry;
         }
-        if (following == null) {
-            queue.last = before;
+        if (nextEntry == null) {
+            queue.lastEntry = previousEntry;
         } else {
-            following.previous = before;
+            nextEntry.previous = previousEntry;
         }
         entry.isRemoved = true;
         entry.next = null;
-        queue.waitersFailingOnDeletion -= entry.wait.awaitedKeys().failsOnKeyDeletion() ? 1 : 0;
+        queue.failOnDeletionWaiterCount -= entry.wait.awaitedKeys().failsOnKeyDeletion() ? 1 : 0;
         entryCountBySlot.getAndDecrement(queue.slot);
-        if (queue.first == null) {
-            queueOfKey.remove(new NamedKey(queue.db, queue.key));
+        if (queue.firstEntry == null) {
+            queuesByKey.remove(new NamedKey(queue.db, queue.key));
             queue.key = NO_KEY;
         }
     }
 
     /// The queue of a key; null if no client waits for it.
     synchronized @Nullable Queue findQueue(int db, Slice key) {
-        return key.length() > Slice.TEXT_BYTES_MAX ? null : queueOfKey.get(NamedKey.of(db, key));
+        return key.length() > Slice.TEXT_BYTES_MAX ? null : queuesByKey.get(NamedKey.of(db, key));
     }
 
     /// The queues of all keys of a database; −1 for all databases.
     synchronized List<Queue> queuesOfDb(int db) {
-        return queueOfKey.values().stream()
+        return queuesByKey.values().stream()
                 .filter(queue -> db < 0 || queue.db == db)
                 .toList();
     }
@@ -210,21 +210,21 @@ public final class KeyWaits implements KeyspaceObserver {
     }
 
     synchronized @Nullable Entry firstEntry(Queue queue) {
-        return queue.first;
+        return queue.firstEntry;
     }
 
     /// The next entry whose client still waits.
     synchronized @Nullable Entry nextEntry(Entry entry) {
-        var before = entry;
-        while (before != null && before.isRemoved) {
-            before = before.previous;
+        var liveEntry = entry;
+        while (liveEntry != null && liveEntry.isRemoved) {
+            liveEntry = liveEntry.previous;
         }
-        return before == null ? entry.queue.first : before.next;
+        return liveEntry == null ? entry.queue.firstEntry : liveEntry.next;
     }
 
     /// Whether a client in the queue gets an error if the key is deleted.
-    synchronized boolean failsOnDeletion(Queue queue) {
-        return queue.waitersFailingOnDeletion > 0;
+    synchronized boolean hasWaiterFailingOnDeletion(Queue queue) {
+        return queue.failOnDeletionWaiterCount > 0;
     }
 
     @Override
@@ -243,9 +243,9 @@ public final class KeyWaits implements KeyspaceObserver {
     }
 
     @Override
-    public void databasesSwapped(int one, int other) {
-        scheduleRetriesForDb(one);
-        scheduleRetriesForDb(other);
+    public void databasesSwapped(int firstDatabase, int secondDatabase) {
+        scheduleRetriesForDb(firstDatabase);
+        scheduleRetriesForDb(secondDatabase);
     }
 
     @Override
@@ -288,13 +288,13 @@ public final class KeyWaits implements KeyspaceObserver {
     ///
     /// @return the wait that needs a task now; null if none does
     private synchronized @Nullable KeyWait addRetry(Queue queue, boolean isDelayed) {
-        var entry = queue.first;
+        var entry = queue.firstEntry;
         if (entry == null) {
             return null;
         }
-        var retries = retriesOfWait.computeIfAbsent(entry.wait, _ -> new Retries());
-        boolean needsTask = isDelayed ? retries.queues.isEmpty() : !retries.hasImmediateTask;
-        retries.hasImmediateTask |= !isDelayed;
+        var retries = retriesByWait.computeIfAbsent(entry.wait, _ -> new Retries());
+        boolean needsTask = isDelayed ? retries.queues.isEmpty() : !retries.isImmediateRetryScheduled;
+        retries.isImmediateRetryScheduled |= !isDelayed;
         retries.queues.add(queue);
         return needsTask ? entry.wait : null;
     }
@@ -308,12 +308,12 @@ public final class KeyWaits implements KeyspaceObserver {
 
     /// Leaves the other queues of the wait to the next turns of its event loop.
     private synchronized @Nullable Queue pollRetry(KeyWait wait) {
-        var retries = retriesOfWait.get(wait);
+        var retries = retriesByWait.get(wait);
         if (retries == null) {
             return null;
         }
         if (retries.queues.size() == 1) {
-            retriesOfWait.remove(wait);
+            retriesByWait.remove(wait);
         } else {
             var _ = wait.session().connection().schedule(() -> retryNextQueue(wait), 0);
         }
@@ -338,44 +338,46 @@ public final class KeyWaits implements KeyspaceObserver {
 
     /// Called when this node has become the master, or when commands are no longer held back: tries again to serve
     /// clients that are blocked on keys.
-    public void resumeAll() {
-        redirectAll();
+    public void redirectOrRetryAll() {
+        redirectWaitsOnMovedSlots();
         scheduleRetriesForDb(-1);
     }
 
     /// Called when this node is no longer the master: clients that wait for keys get an error. In a cluster they
-    /// are redirected instead, as soon as the map names the new master: [#redirectAll()].
-    public void failAll() {
-        if (!state.isClusterEnabled()) {
-            allWaits().forEach(wait -> wait.unblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE));
+    /// are redirected instead, as soon as the map names the new master: [#redirectWaitsOnMovedSlots()].
+    public void failAllAfterRoleChange() {
+        if (!servingState.isClusterEnabled()) {
+            allWaits().forEach(wait -> wait.tryUnblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE));
         }
     }
 
     /// Called when the slot map has changed: redirects clients that are blocked on keys of other nodes' slots.
-    public void redirectAll() {
-        if (state.isClusterEnabled()) {
-            allWaits().forEach(wait -> wait.redirectIfSlotMoved(state));
+    public void redirectWaitsOnMovedSlots() {
+        if (servingState.isClusterEnabled()) {
+            allWaits().forEach(wait -> wait.redirectIfSlotMoved(servingState));
         }
     }
 
     synchronized List<KeyWait> allWaits() {
-        return new ArrayList<>(waits);
+        return new ArrayList<>(activeWaits);
     }
 
     /// Number of keys on which clients are blocked.
-    public synchronized int keyCount() {
-        return queueOfKey.size();
+    public synchronized int awaitedKeyCount() {
+        return queuesByKey.size();
     }
 
     /// Number of keys with blocked clients that get an error if the key is deleted.
-    public synchronized long keysFailingWaitersOnDeletion() {
-        return queueOfKey.values().stream()
-                .filter(queue -> queue.waitersFailingOnDeletion > 0)
+    public synchronized long failOnDeletionKeyCount() {
+        return queuesByKey.values().stream()
+                .filter(queue -> queue.failOnDeletionWaiterCount > 0)
                 .count();
     }
 
     /// Number of waits with a timeout.
     public synchronized long waitCountWithTimeout() {
-        return waits.stream().filter(wait -> wait.awaitedKeys().timeoutMs() > 0).count();
+        return activeWaits.stream()
+                .filter(wait -> wait.awaitedKeys().timeoutMs() > 0)
+                .count();
     }
 }

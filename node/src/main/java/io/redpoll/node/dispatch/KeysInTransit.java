@@ -21,37 +21,37 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Only one MIGRATE sends a key at a time. Otherwise the second MIGRATE would mistake the first one's deletion for a
 /// client's deletion, and delete the copy on the other node. Safe for any thread.
 public final class KeysInTransit {
-    private final Set<NamedKey> keys = ConcurrentHashMap.newKeySet();
-    private final Set<NamedKey> keysInDoubt = ConcurrentHashMap.newKeySet();
+    private final Set<NamedKey> migratingKeys = ConcurrentHashMap.newKeySet();
+    private final Set<NamedKey> keysWithUnknownOutcome = ConcurrentHashMap.newKeySet();
     private final Set<NamedKey> frozenKeys = ConcurrentHashMap.newKeySet();
 
     /// Adds a key, before its value is read.
     ///
-    /// @param name the name of the key; the caller must not change the array afterwards
+    /// @param keyName the name of the key; the caller must not change the array afterwards
     /// @return false if another MIGRATE is sending the key
-    public boolean add(int database, byte[] name) {
-        return keys.add(new NamedKey(database, name));
+    public boolean add(int database, byte[] keyName) {
+        return migratingKeys.add(new NamedKey(database, keyName));
     }
 
     /// Removes a key when MIGRATE has finished with it: the other node owns it, or its copy there is deleted.
-    public void remove(int database, byte[] name) {
-        var key = new NamedKey(database, name);
-        keysInDoubt.remove(key);
-        keys.remove(key);
+    public void remove(int database, byte[] keyName) {
+        var key = new NamedKey(database, keyName);
+        keysWithUnknownOutcome.remove(key);
+        migratingKeys.remove(key);
     }
 
     /// Marks a key that was added as in doubt, until it is removed.
-    public void markInDoubt(int database, byte[] name) {
-        keysInDoubt.add(new NamedKey(database, name));
+    public void markInDoubt(int database, byte[] keyName) {
+        keysWithUnknownOutcome.add(new NamedKey(database, keyName));
     }
 
     /// Holds back clients' writes to a key, until [#unfreeze(int, byte[])].
-    public void freeze(int database, byte[] name) {
-        frozenKeys.add(new NamedKey(database, name));
+    public void freeze(int database, byte[] keyName) {
+        frozenKeys.add(new NamedKey(database, keyName));
     }
 
-    public void unfreeze(int database, byte[] name) {
-        frozenKeys.remove(new NamedKey(database, name));
+    public void unfreeze(int database, byte[] keyName) {
+        frozenKeys.remove(new NamedKey(database, keyName));
     }
 
     boolean isAnyFrozen() {
@@ -64,15 +64,15 @@ public final class KeysInTransit {
 
     /// Whether the other node may have a copy of a key in this slot that clients must not see.
     public boolean hasKeyInSlot(int slot) {
-        return keys.stream().anyMatch(key -> HashSlot.of(key.name) == slot);
+        return migratingKeys.stream().anyMatch(key -> HashSlot.of(key.keyBytes) == slot);
     }
 
     boolean isInDoubt(int database, Slice key) {
-        return contains(keysInDoubt, database, key);
+        return contains(keysWithUnknownOutcome, database, key);
     }
 
     boolean contains(int database, Slice key) {
-        return contains(keys, database, key);
+        return contains(migratingKeys, database, key);
     }
 
     private static boolean contains(Set<NamedKey> keys, int database, Slice key) {

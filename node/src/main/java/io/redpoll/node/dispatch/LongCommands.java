@@ -10,7 +10,7 @@ import java.util.Set;
 /// Tracks the slow commands, which run on their own threads. A command that needs one of their locks is held back, or
 /// gets BUSY if a script takes too long. Safe for any thread.
 public final class LongCommands {
-    private final ServingState state;
+    private final ServingState servingState;
     private final Pauses pauses;
     private final Set<Running> runningCommands = new HashSet<>();
     private final Set<Runnable> tasksAfterNextCommandEnds = new LinkedHashSet<>();
@@ -19,8 +19,8 @@ public final class LongCommands {
     private volatile boolean areAllSlotsHeld;
     private volatile Runnable overdueListener = () -> {};
 
-    public LongCommands(ServingState state, Pauses pauses) {
-        this.state = state;
+    public LongCommands(ServingState servingState, Pauses pauses) {
+        this.servingState = servingState;
         this.pauses = pauses;
     }
 
@@ -79,7 +79,7 @@ public final class LongCommands {
     /// Called when a slow command begins.
     ///
     /// @param holdsAllSlots whether it holds all slots, so that no other command on keys can run
-    public synchronized Running begin(boolean holdsAllSlots) {
+    public synchronized Running registerRunningCommand(boolean holdsAllSlots) {
         var command = new Running(holdsAllSlots);
         runningCommands.add(command);
         updateRestrictions();
@@ -89,17 +89,17 @@ public final class LongCommands {
     private void updateRestrictions() {
         isAnyRunning = !runningCommands.isEmpty();
         if (isAnyRunning) {
-            state.addRestrictions(ServingState.SLOW_COMMAND_RUNNING);
+            servingState.addRestrictions(ServingState.SLOW_COMMAND_RUNNING);
         } else {
-            state.liftRestrictions(ServingState.SLOW_COMMAND_RUNNING);
+            servingState.liftRestrictions(ServingState.SLOW_COMMAND_RUNNING);
         }
         areAllSlotsHeld = runningCommands.stream().anyMatch(command -> command.holdsAllSlots);
         overdueCount = (int)
                 runningCommands.stream().filter(command -> command.isOverdue).count();
         if (runningCommands.stream().anyMatch(command -> command.isOverdue && command.holdsAllSlots)) {
-            state.addRestrictions(ServingState.SCRIPT_BUSY);
+            servingState.addRestrictions(ServingState.SCRIPT_BUSY);
         } else {
-            state.liftRestrictions(ServingState.SCRIPT_BUSY);
+            servingState.liftRestrictions(ServingState.SCRIPT_BUSY);
         }
     }
 
@@ -123,12 +123,12 @@ public final class LongCommands {
     }
 
     /// See [Pauses#hasLockWaiters()].
-    boolean hasWaitingClients() {
+    boolean hasClientsWaitingForLocks() {
         return pauses.hasLockWaiters();
     }
 
     /// See [Pauses#yieldToLockWaiters()].
-    void yieldToClients() {
+    void yieldToLockWaiters() {
         pauses.yieldToLockWaiters();
     }
 

@@ -15,24 +15,24 @@ import org.jspecify.annotations.Nullable;
 /// The standby thread cannot hand the loop off again. It sends scripts and transactions to worker threads, and holds
 /// transactions with a connection command back.
 final class LoopHandoff {
-    private final LongCommands longCommands;
-    private final Supplier<Dispatcher> standbyFactory;
+    private final LongCommands longRunningCommands;
+    private final Supplier<Dispatcher> standbyDispatcherFactory;
     private final HeldSlots heldSlots;
 
     /// The connection of the batch in progress, if it has a command that may hand off the loop.
     private Connection connection = DiscardingConnection.INSTANCE;
 
     /// The slow command; null unless the loop is handed off.
-    private LongCommands.@Nullable Running longCommand;
+    private LongCommands.@Nullable Running handedOffCommand;
 
     private @Nullable Dispatcher standbyDispatcher;
     private boolean isStandby;
     private boolean hasNoEventLoop;
 
-    /// @param standbyFactory creates the second dispatcher, when it is first needed
-    LoopHandoff(LongCommands longCommands, Supplier<Dispatcher> standbyFactory, HeldSlots heldSlots) {
-        this.longCommands = longCommands;
-        this.standbyFactory = standbyFactory;
+    /// @param standbyDispatcherFactory creates the second dispatcher, when it is first needed
+    LoopHandoff(LongCommands longRunningCommands, Supplier<Dispatcher> standbyDispatcherFactory, HeldSlots heldSlots) {
+        this.longRunningCommands = longRunningCommands;
+        this.standbyDispatcherFactory = standbyDispatcherFactory;
         this.heldSlots = heldSlots;
     }
 
@@ -44,11 +44,11 @@ final class LoopHandoff {
     /// Called before each command.
     ///
     /// @return false if the batch must end before it: see [Connection#prepareHandoff()]
-    boolean prepareForCommand(Session session, Command next) {
+    boolean prepareForCommand(Session session, Command nextCommand) {
         var transaction = session.transaction();
-        boolean mayHandOff = (transaction != null && transaction.isOpen())
-                ? transaction.isBoundToConnection() || next.name.equals("exec")
-                : next.group() == Group.SCRIPTING;
+        boolean mayHandOff = (transaction != null && transaction.isInMulti())
+                ? transaction.needsClientConnection() || nextCommand.name.equals("exec")
+                : nextCommand.group() == Group.SCRIPTING;
         if (!mayHandOff) {
             return true;
         }
@@ -58,8 +58,8 @@ final class LoopHandoff {
 
     /// Hands the event loop off until [#endBatch()], if that is possible and has not happened yet.
     void handOffIfPossible() {
-        if (longCommand == null && (hasNoEventLoop || connection.mayHandOffLoop())) {
-            longCommand = longCommands.begin(heldSlots.holdsAll());
+        if (handedOffCommand == null && (hasNoEventLoop || connection.mayHandOffLoop())) {
+            handedOffCommand = longRunningCommands.registerRunningCommand(heldSlots.holdsAll());
             heldSlots.markHeldBySlowCommand();
             connection.handOffLoop();
         }
@@ -67,12 +67,12 @@ final class LoopHandoff {
 
     /// Called after each batch, when its locks have been released.
     void endBatch() {
-        var ended = longCommand;
-        if (ended != null) {
+        var endedCommand = handedOffCommand;
+        if (endedCommand != null) {
             heldSlots.unmarkHeldBySlowCommand();
             connection.takeLoopBack();
-            longCommand = null;
-            ended.end();
+            handedOffCommand = null;
+            endedCommand.end();
             if (standbyDispatcher != null) {
                 standbyDispatcher.releaseCachedBlocks();
             }
@@ -81,13 +81,13 @@ final class LoopHandoff {
     }
 
     boolean isHandedOff() {
-        return longCommand != null;
+        return handedOffCommand != null;
     }
 
     /// The dispatcher that the event loop must use while the handoff [is active][#isHandedOff()].
     Dispatcher standbyDispatcher() {
         if (standbyDispatcher == null) {
-            standbyDispatcher = standbyFactory.get();
+            standbyDispatcher = standbyDispatcherFactory.get();
             standbyDispatcher.loopHandoff().isStandby = true;
         }
         return standbyDispatcher;

@@ -25,7 +25,7 @@ final class MemoryBackPressure {
     }
 
     /// Called before each batch of commands.
-    void update(long nowMs) {
+    void updateShortageState(long nowMs) {
         if (MemoryCeiling.PROCESS.bytes() == 0) {
             isMemoryShort = false;
         } else {

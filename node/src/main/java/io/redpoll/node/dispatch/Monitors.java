@@ -24,7 +24,7 @@ public final class Monitors {
     private static final int LINE_LENGTH_MAX = 256 * 1024;
 
     private final Clock clock;
-    private final List<Session> sessions = new CopyOnWriteArrayList<>();
+    private final List<Session> monitoringSessions = new CopyOnWriteArrayList<>();
     private volatile boolean hasMonitors;
     private final LongSupplier unsentBytesMax;
 
@@ -40,9 +40,9 @@ public final class Monitors {
         if (session.subscriptions().isMonitor()) {
             return;
         }
-        sessions.remove(session); // before RESET
+        monitoringSessions.remove(session); // before RESET
         session.subscriptions().setMonitor(true);
-        sessions.add(session);
+        monitoringSessions.add(session);
         hasMonitors = true;
         session.addDisconnectTask(this, () -> {
             session.subscriptions().setMonitor(false);
@@ -60,10 +60,10 @@ public final class Monitors {
         if (command.has(Flag.ADMIN)) {
             return;
         }
-        var text = formatLine(call);
-        var line = new Line(text, new Mailbox.SharedBytes(text.length));
+        var lineBytes = formatLine(call);
+        var line = new Line(lineBytes, new Mailbox.SharedBytes(lineBytes.length));
         boolean hasFormerMonitors = false;
-        for (var monitor : sessions) {
+        for (var monitor : monitoringSessions) {
             if (monitor.subscriptions().isMonitor()) {
                 monitor.mailbox().put(line, unsentBytesMax.getAsLong());
             } else {
@@ -76,20 +76,20 @@ public final class Monitors {
     }
 
     private synchronized void removeFormerMonitors() {
-        sessions.removeIf(monitor -> !monitor.subscriptions().isMonitor());
-        hasMonitors = !sessions.isEmpty();
+        monitoringSessions.removeIf(monitor -> !monitor.subscriptions().isMonitor());
+        hasMonitors = !monitoringSessions.isEmpty();
     }
 
     /// Formats a line like `+1700000000.123456 [0 127.0.0.1:5000] "set" "k" "v"`. Long arguments are truncated, because
     /// lines are queued on the heap.
     private byte[] formatLine(Call call) {
-        long us = clock.nowUs();
+        long nowUs = clock.nowUs();
         var session = call.session();
         var text = new StringBuilder(128)
                 .append('+')
-                .append(us / 1_000_000)
+                .append(nowUs / 1_000_000)
                 .append('.')
-                .append(String.valueOf(1_000_000 + us % 1_000_000), 1, 7)
+                .append(String.valueOf(1_000_000 + nowUs % 1_000_000), 1, 7)
                 .append(" [")
                 .append(session.db())
                 .append(' ')
@@ -124,19 +124,19 @@ public final class Monitors {
     static void appendQuoted(Slice bytes, StringBuilder out) {
         out.append('"');
         for (int i = 0; i < bytes.length(); i++) {
-            int next = bytes.at(i) & 0xff;
-            switch (next) {
-                case '\\', '"' -> out.append('\\').append((char) next);
+            int byteValue = bytes.at(i) & 0xff;
+            switch (byteValue) {
+                case '\\', '"' -> out.append('\\').append((char) byteValue);
                 case '\n' -> out.append("\\n");
                 case '\r' -> out.append("\\r");
                 case '\t' -> out.append("\\t");
                 case 7 -> out.append("\\a");
                 case '\b' -> out.append("\\b");
                 default -> {
-                    if (next >= ' ' && next < 127) {
-                        out.append((char) next);
+                    if (byteValue >= ' ' && byteValue < 127) {
+                        out.append((char) byteValue);
                     } else {
-                        out.append("\\x").append(HEX_DIGITS[next >> 4]).append(HEX_DIGITS[next & 15]);
+                        out.append("\\x").append(HEX_DIGITS[byteValue >> 4]).append(HEX_DIGITS[byteValue & 15]);
                     }
                 }
             }
@@ -145,18 +145,18 @@ public final class Monitors {
     }
 
     private record Line(
-            @SuppressWarnings("ArrayRecordComponent") byte[] text, Mailbox.SharedBytes sharedBytes)
+            @SuppressWarnings("ArrayRecordComponent") byte[] text, Mailbox.SharedBytes sharedHeapCharge)
             implements Mailbox.PushMessage {
 
         @Override
-        public int bytes() {
+        public int encodedBytes() {
             return text.length;
         }
 
         /// A client that is no longer a monitor would mistake the line for the reply to its next command.
         @Override
-        public void writeTo(ByteBuf out, Session to) {
-            if (to.subscriptions().isMonitor()) {
+        public void writeTo(ByteBuf out, Session recipient) {
+            if (recipient.subscriptions().isMonitor()) {
                 out.writeBytes(text);
             }
         }

@@ -14,8 +14,8 @@ final class MovingKeys {
     private final KeyPositions keyPositions = new KeyPositions();
     private final Slice firstKey = new Slice();
     private boolean hasDistinctKeys;
-    private int presentCount;
-    private int missingCount;
+    private int presentKeyCount;
+    private int missingKeyCount;
     private boolean hasKeyInTransit;
     private int slot = Frame.NO_SLOT;
 
@@ -26,14 +26,14 @@ final class MovingKeys {
 
     void reset() {
         hasDistinctKeys = false;
-        presentCount = 0;
-        missingCount = 0;
+        presentKeyCount = 0;
+        missingKeyCount = 0;
         hasKeyInTransit = false;
         slot = Frame.NO_SLOT;
     }
 
     /// Adds the keys of a command. Their bytes must stay at the same address until all keys have been added.
-    void add(Call call) {
+    void addKeysOf(Call call) {
         call.command().findKeys(call, keyPositions);
         int database = call.session().db();
         for (int i = 0; i < keyPositions.count(); i++) {
@@ -49,9 +49,9 @@ final class MovingKeys {
             hasDistinctKeys |= !key.sameAs(firstKey);
         }
         if (access.keys().existsIn(database, key) || keysInTransit.isInDoubt(database, key)) {
-            presentCount++;
+            presentKeyCount++;
         } else {
-            missingCount++;
+            missingKeyCount++;
             hasKeyInTransit |= keysInTransit.contains(database, key);
         }
     }
@@ -63,12 +63,12 @@ final class MovingKeys {
 
     /// How many of the keys are on this node. A key that is named several times counts once. A key in
     /// doubt counts even if it was deleted: see [KeysInTransit].
-    int presentCount() {
-        return hasDistinctKeys ? presentCount : Math.min(1, presentCount);
+    int presentKeyCount() {
+        return hasDistinctKeys ? presentKeyCount : Math.min(1, presentKeyCount);
     }
 
-    int missingCount() {
-        return hasDistinctKeys ? missingCount : Math.min(1, missingCount);
+    int missingKeyCount() {
+        return hasDistinctKeys ? missingKeyCount : Math.min(1, missingKeyCount);
     }
 
     /// Whether MIGRATE is sending a key that was deleted here meanwhile.

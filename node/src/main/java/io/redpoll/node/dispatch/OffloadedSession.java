@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// Runs a client's command on a thread other than the client's event loop, with a session that mirrors the client's.
 /// Used by one thread.
 final class OffloadedSession {
-    private static final long RETRY_NS = 1_000_000;
+    private static final long RETRY_DELAY_NS = 1_000_000;
 
     private final Dispatcher dispatcher;
-    private final Session session;
+    private final Session workerSession;
     private final RespReader reader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
 
@@ -40,7 +40,7 @@ final class OffloadedSession {
             var transaction = session.transaction();
             return new Client(
                     session,
-                    transaction != null && transaction.isOpen() ? transaction.copy() : null,
+                    transaction != null && transaction.isInMulti() ? transaction.copy() : null,
                     session.db(),
                     session.reply().protocol(),
                     session.options().isReadonly(),
@@ -53,11 +53,11 @@ final class OffloadedSession {
     /// What the command replied, and what it changed in the client's session.
     ///
     /// @param bytes the reply, which the receiver must release; null if there is none
-    /// @param writtenPosition see [ReplyDependencies#lastWritePosition()]; 0 if nothing was written
+    /// @param lastWritePosition see [ReplyDependencies#lastWritePosition()]; 0 if nothing was written
     /// @param masterGeneration see [ReplyDependencies#getAndClearMasterPeriodOfRead()]
     /// @param db the selected database: a transaction may contain SELECT
     /// @param isReadonly see [ClientOptions#isReadonly()]: a transaction may contain READONLY
-    record Reply(@Nullable ByteBuf bytes, long writtenPosition, long masterGeneration, int db, boolean isReadonly) {
+    record Reply(@Nullable ByteBuf bytes, long lastWritePosition, long masterGeneration, int db, boolean isReadonly) {
         void release() {
             if (bytes != null) {
                 bytes.release();
@@ -68,13 +68,13 @@ final class OffloadedSession {
     OffloadedSession(Dispatcher dispatcher) {
         this.dispatcher = dispatcher;
         dispatcher.configureForWorkerThread();
-        session = Session.withoutClient(
+        workerSession = Session.withoutClient(
                 Caller.CLIENT, DiscardingConnection.FOR_SCRIPTS, new RespWriter(ByteBufAllocator.DEFAULT));
     }
 
     /// The size of the reply in progress. Safe for any thread; the value may be slightly out of date.
-    int replyBytes() {
-        return session.reply().capacity();
+    int replyBufferCapacity() {
+        return workerSession.reply().capacity();
     }
 
     /// Runs the command; returns when it has replied.
@@ -86,44 +86,44 @@ final class OffloadedSession {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         parseRequest(request);
-        session.delegation().markOffloadedFrom(client.session(), client.tracksReadKeys());
-        session.copyContextFrom(client.session());
-        session.setTransaction(client.transaction());
-        session.selectDb(client.db());
-        session.options().setReadonly(client.isReadonly());
-        session.options().setAsking(client.isAsking());
-        session.options().setNoTouch(client.isNoTouch());
-        session.reply().truncate(0); // a command that failed because of a bug may have left its reply
-        session.reply().setProtocol(client.respVersion());
-        session.replyDependencies().noteLastWritePosition(0);
-        dispatcher.setOrigin(origin);
-        while (dispatcher.run(session, requests) == 0) {
-            LockSupport.parkNanos(RETRY_NS); // held back: a hand-over or a pause
-            session.wake();
+        workerSession.delegation().markOffloadedFrom(client.session(), client.tracksReadKeys());
+        workerSession.copyContextFrom(client.session());
+        workerSession.setTransaction(client.transaction());
+        workerSession.selectDb(client.db());
+        workerSession.options().setReadonly(client.isReadonly());
+        workerSession.options().setAsking(client.isAsking());
+        workerSession.options().setNoTouch(client.isNoTouch());
+        workerSession.reply().truncate(0); // a command that failed because of a bug may have left its reply
+        workerSession.reply().setProtocol(client.respVersion());
+        workerSession.replyDependencies().noteLastWritePosition(0);
+        dispatcher.setCommandOrigin(origin);
+        while (dispatcher.run(workerSession, requests) == 0) {
+            LockSupport.parkNanos(RETRY_DELAY_NS); // held back: a hand-over or a pause
+            workerSession.endWaitAndResume();
         }
-        dispatcher.setOrigin(null);
+        dispatcher.setCommandOrigin(null);
         requests.clearAndShrinkIfLarge();
         dispatcher.releaseKeyPositions();
         dispatcher.releaseCachedBlocks();
         return new Reply(
-                session.reply().takeBuffer(),
-                session.replyDependencies().lastWritePosition(),
-                session.replyDependencies().getAndClearMasterPeriodOfRead(),
-                session.db(),
-                session.options().isReadonly());
+                workerSession.reply().takeBuffer(),
+                workerSession.replyDependencies().lastWritePosition(),
+                workerSession.replyDependencies().getAndClearMasterPeriodOfRead(),
+                workerSession.db(),
+                workerSession.options().isReadonly());
     }
 
     /// Serves the clients that are blocked on a key.
     void serveBlockedClients(KeyWaits.Queue queue) {
-        dispatcher.waker().disableDeferredRetries();
+        dispatcher.blockedClientWaker().disableDeferredRetries();
         dispatcher.retryBlockedClients(queue, null);
         dispatcher.releaseCachedBlocks();
     }
 
     private void parseRequest(ByteBuf request) {
         reader.forgetIncompleteRequest();
-        long from = request.memoryAddress() + request.readerIndex();
-        reader.read(from, from + request.readableBytes(), requests, 1);
+        long requestAddress = request.memoryAddress() + request.readerIndex();
+        reader.read(requestAddress, requestAddress + request.readableBytes(), requests, 1);
         if (requests.count() != 1) {
             throw new IllegalStateException("a command cannot be read again: " + reader.protocolError());
         }

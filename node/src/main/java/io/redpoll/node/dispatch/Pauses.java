@@ -36,7 +36,7 @@ public final class Pauses {
 
     private static final long YIELD_POLL_NS = 50_000;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final SlotLocks locks;
     private final Runnable onRestrictionLifted;
     /// The waiting sessions, in the order in which they arrived and will continue. The value is the slot whose lock the
@@ -54,11 +54,11 @@ public final class Pauses {
 
     private long clientPauseStartedAtNs;
     /// The duration of the current CLIENT PAUSE; 0 if there is none.
-    private long clientPauseMs;
+    private long clientPauseDurationMs;
 
     /// @param onRestrictionLifted called when a restriction was lifted
-    public Pauses(ServingState state, SlotLocks locks, Runnable onRestrictionLifted) {
-        this.state = state;
+    public Pauses(ServingState servingState, SlotLocks locks, Runnable onRestrictionLifted) {
+        this.servingState = servingState;
         this.locks = locks;
         this.onRestrictionLifted = onRestrictionLifted;
     }
@@ -70,14 +70,14 @@ public final class Pauses {
 
     /// Blocks the session until [#endPause(int)]. It then continues with the request that was not run.
     ///
-    /// @param slot the slot that a worker thread had locked, if that is why the request was not run; otherwise
-    ///     [Frame#NO_SLOT]
-    /// @param wakeUpsBefore the result of [#wakeUpCount()] before the request was checked. If it has changed, the
-    ///     session tries again at once, because it may have missed its wake-up.
-    synchronized void pauseSession(Session session, int slot, int wakeUpsBefore) {
+    /// @param awaitedSlot the slot that a worker thread had locked, if that is why the request was not run;
+    ///     otherwise [Frame#NO_SLOT]
+    /// @param wakeUpCountAtStart the result of [#wakeUpCount()] before the request was checked. If it has changed,
+    ///     the session tries again at once, because it may have missed its wake-up.
+    synchronized void pauseSession(Session session, int awaitedSlot, int wakeUpCountAtStart) {
         removeWaiter(session);
-        awaitedSlotBySession.put(session, slot);
-        if (slot != Frame.NO_SLOT) {
+        awaitedSlotBySession.put(session, awaitedSlot);
+        if (awaitedSlot != Frame.NO_SLOT) {
             lockWaiterCount.incrementAndGet();
         }
         session.beginWait(new Waiting() {
@@ -88,14 +88,15 @@ public final class Pauses {
 
             @Override
             public boolean endsOnHalfClose() {
-                return slot == Frame.NO_SLOT && state.hasRestriction(CLIENT_PAUSE_MASK | HAND_OVER_PAUSE_MASK);
+                return awaitedSlot == Frame.NO_SLOT
+                        && servingState.hasRestriction(CLIENT_PAUSE_MASK | HAND_OVER_PAUSE_MASK);
             }
         });
-        if (wakeUpCount.get() != wakeUpsBefore || !state.hasRestriction(ANY_PAUSE_MASK)) {
-            wake(session, slot);
+        if (wakeUpCount.get() != wakeUpCountAtStart || !servingState.hasRestriction(ANY_PAUSE_MASK)) {
+            wake(session, awaitedSlot);
             awaitedSlotBySession.remove(session);
-        } else if (slot != Frame.NO_SLOT) {
-            wakeUnless(this::isHeldByLongCommand); // it may have been released meanwhile
+        } else if (awaitedSlot != Frame.NO_SLOT) {
+            wakeSessionsUnless(this::isHeldByLongCommand); // it may have been released meanwhile
         }
     }
 
@@ -108,13 +109,13 @@ public final class Pauses {
 
     /// Begins to hold commands back. To wait for the commands in progress, lock and unlock each slot afterwards.
     public void beginPause(int restriction) {
-        state.addRestrictions(restriction);
+        servingState.addRestrictions(restriction);
     }
 
     /// Lets the sessions continue. If another restriction still applies to a session, it waits again.
     public void endPause(int restriction) {
-        if (state.hasRestriction(restriction)) {
-            state.liftRestrictions(restriction);
+        if (servingState.hasRestriction(restriction)) {
+            servingState.liftRestrictions(restriction);
             wakeAll();
             onRestrictionLifted.run();
         }
@@ -128,9 +129,9 @@ public final class Pauses {
     public synchronized void pauseClients(long durationMs, boolean pausesAllCommands, long nowNs) {
         if (durationMs > clientPauseRemainingMs(nowNs)) {
             clientPauseStartedAtNs = nowNs;
-            clientPauseMs = durationMs;
+            clientPauseDurationMs = durationMs;
         }
-        state.addRestrictions(pausesAllCommands ? CLIENT_PAUSE_MASK : ServingState.WRITES_PAUSED);
+        servingState.addRestrictions(pausesAllCommands ? CLIENT_PAUSE_MASK : ServingState.WRITES_PAUSED);
     }
 
     /// Ends a CLIENT PAUSE if it has timed out.
@@ -147,26 +148,28 @@ public final class Pauses {
     }
 
     private long clientPauseRemainingMs(long nowNs) {
-        return clientPauseMs == 0 ? 0 : clientPauseMs - TimeUnit.NANOSECONDS.toMillis(nowNs - clientPauseStartedAtNs);
+        return clientPauseDurationMs == 0
+                ? 0
+                : clientPauseDurationMs - TimeUnit.NANOSECONDS.toMillis(nowNs - clientPauseStartedAtNs);
     }
 
     /// CLIENT UNPAUSE.
     public synchronized void unpauseClients() {
-        clientPauseMs = 0;
+        clientPauseDurationMs = 0;
         endPause(CLIENT_PAUSE_MASK);
     }
 
     /// Waits until commands are no longer held back by a hand-over.
     ///
     /// @return false if the wait timed out
-    public synchronized boolean awaitHandOverEnd(long time, TimeUnit unit) throws InterruptedException {
-        long deadline = System.nanoTime() + unit.toNanos(time);
-        while (state.hasRestriction(HAND_OVER_PAUSE_MASK)) {
-            long left = deadline - System.nanoTime();
-            if (left <= 0) {
+    public synchronized boolean awaitHandOverEnd(long timeout, TimeUnit unit) throws InterruptedException {
+        long deadlineNs = System.nanoTime() + unit.toNanos(timeout);
+        while (servingState.hasRestriction(HAND_OVER_PAUSE_MASK)) {
+            long remainingNs = deadlineNs - System.nanoTime();
+            if (remainingNs <= 0) {
                 return false;
             }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNs);
         }
         return true;
     }
@@ -174,7 +177,7 @@ public final class Pauses {
     /// Called when a slow command has ended: wakes the clients that waited for its slots, so that they try again.
     void wakeWaitersOfFreeSlots() {
         wakeUpCount.incrementAndGet();
-        wakeUnless(this::isHeldByLongCommand);
+        wakeSessionsUnless(this::isHeldByLongCommand);
     }
 
     /// Whether a client has found a lock taken by a slow command, and has not tried again since.
@@ -185,9 +188,9 @@ public final class Pauses {
     /// Wakes the clients whose locks are free, and waits briefly until they have tried again. The caller holds no
     /// lock.
     void yieldToLockWaiters() {
-        wakeUnless(slot -> slot == Frame.NO_SLOT || isHeldByLongCommand(slot));
-        long sinceNs = lockWaiterWokenAtNs;
-        while (wokenLockWaiterCount.get() > 0 && System.nanoTime() - sinceNs < YIELD_NS_MAX) {
+        wakeSessionsUnless(slot -> slot == Frame.NO_SLOT || isHeldByLongCommand(slot));
+        long wokenAtNs = lockWaiterWokenAtNs;
+        while (wokenLockWaiterCount.get() > 0 && System.nanoTime() - wokenAtNs < YIELD_NS_MAX) {
             LockSupport.parkNanos(YIELD_POLL_NS);
         }
     }
@@ -199,30 +202,30 @@ public final class Pauses {
     /// Lets all paused clients try again.
     void wakeAll() {
         wakeUpCount.incrementAndGet();
-        wakeUnless(_ -> false);
+        wakeSessionsUnless(_ -> false);
     }
 
-    private synchronized void wakeUnless(IntPredicate isHeld) {
+    private synchronized void wakeSessionsUnless(IntPredicate mustKeepWaitingForSlot) {
         notifyAll();
         for (var entries = awaitedSlotBySession.entrySet().iterator(); entries.hasNext(); ) {
             var entry = entries.next();
-            if (!isHeld.test(entry.getValue())) {
+            if (!mustKeepWaitingForSlot.test(entry.getValue())) {
                 wake(entry.getKey(), entry.getValue());
                 entries.remove();
             }
         }
     }
 
-    private void wake(Session session, int slot) {
-        if (slot == Frame.NO_SLOT) {
-            session.connection().execute(session::wake);
+    private void wake(Session session, int awaitedSlot) {
+        if (awaitedSlot == Frame.NO_SLOT) {
+            session.connection().execute(session::endWaitAndResume);
             return;
         }
         lockWaiterWokenAtNs = System.nanoTime();
         wokenLockWaiterCount.incrementAndGet();
         lockWaiterCount.decrementAndGet();
         session.connection().execute(() -> {
-            session.wake();
+            session.endWaitAndResume();
             session.connection().execute(wokenLockWaiterCount::decrementAndGet); // after the task that runs the command
         });
     }

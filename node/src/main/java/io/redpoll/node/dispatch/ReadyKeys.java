@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 /// Keys that the command in progress has changed and that blocked clients wait for, in the order of the changes.
 /// Used by one thread.
 final class ReadyKeys implements KeyspaceObserver {
-    private final KeyWaits waits;
-    private final LinkedHashSet<KeyWaits.Queue> queues = new LinkedHashSet<>();
+    private final KeyWaits keyWaits;
+    private final LinkedHashSet<KeyWaits.Queue> readyQueues = new LinkedHashSet<>();
 
-    ReadyKeys(KeyWaits waits) {
-        this.waits = waits;
+    ReadyKeys(KeyWaits keyWaits) {
+        this.keyWaits = keyWaits;
     }
 
     @Override
     public boolean isActive() {
-        return waits.isActive();
+        return keyWaits.isActive();
     }
 
     @Override
@@ -38,36 +38,36 @@ final class ReadyKeys implements KeyspaceObserver {
     }
 
     @Override
-    public void databasesSwapped(int one, int other) {
-        addAllOfDatabase(one);
-        addAllOfDatabase(other);
+    public void databasesSwapped(int firstDatabase, int secondDatabase) {
+        addAllOfDatabase(firstDatabase);
+        addAllOfDatabase(secondDatabase);
     }
 
     private void addIfAwaited(int database, Slice key) {
-        if (isActive() && waits.hasWaitsInSlot(key.slot())) {
-            add(waits.findQueue(database, key));
+        if (isActive() && keyWaits.hasWaitsInSlot(key.slot())) {
+            add(keyWaits.findQueue(database, key));
         }
     }
 
     private void addAllOfDatabase(int database) {
-        waits.queuesOfDb(database).forEach(this::add);
+        keyWaits.queuesOfDb(database).forEach(this::add);
     }
 
     void add(KeyWaits.@Nullable Queue queue) {
         if (queue != null) {
-            queues.add(queue);
+            readyQueues.add(queue);
         }
     }
 
     boolean hasAny() {
-        return !queues.isEmpty();
+        return !readyQueues.isEmpty();
     }
 
     /// Takes the key that became ready first; null if there is none.
     KeyWaits.@Nullable Queue poll() {
-        if (queues.isEmpty()) {
+        if (readyQueues.isEmpty()) {
             return null;
         }
-        return queues.removeFirst();
+        return readyQueues.removeFirst();
     }
 }

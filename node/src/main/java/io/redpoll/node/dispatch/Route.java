@@ -46,12 +46,12 @@ final class Route {
     private Route() {}
 
     /// Whether a command must be tried again instead of answered.
-    static boolean isRetrySignal(CommandException outcome) {
-        return outcome == RETRY_LATER
-                || outcome == CLUSTER_MAP_OUTDATED
-                || outcome == KEY_IN_TRANSIT
-                || outcome == MEMORY_IS_SHORT
-                || outcome == LOCK_IS_TAKEN;
+    static boolean isRetrySignal(CommandException error) {
+        return error == RETRY_LATER
+                || error == CLUSTER_MAP_OUTDATED
+                || error == KEY_IN_TRANSIT
+                || error == MEMORY_IS_SHORT
+                || error == LOCK_IS_TAKEN;
     }
 
     /// Returns the redirect or the error for a command, or null if this node runs it. If [#isRetrySignal] is true
@@ -59,37 +59,37 @@ final class Route {
     static @Nullable CommandException checkSlot(int slot, Command command, Session session, ServingState state) {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
-        var slots = state.slotMap();
-        if (session.options().isLimitedToMovedSlots() && slots.stateOf(slot) != SlotState.MOVED_AWAY) {
-            return CommandException.TRY_AGAIN;
+        var slotMap = state.slotMap();
+        if (session.options().isLimitedToMovedAwaySlots() && slotMap.stateOf(slot) != SlotState.MOVED_AWAY) {
+            return CommandException.KEYS_MOVING_TRY_AGAIN;
         }
         if ((restrictions & CLUSTER_DOWN_MASK) != 0
                 && session.caller() == Caller.CLIENT
-                && slots.shardOfSlot(slot) != null) {
-            var down = checkClusterDown(restrictions, command, state);
-            if (down != null) {
-                return down;
+                && slotMap.shardOfSlot(slot) != null) {
+            var clusterDownError = checkClusterDown(restrictions, command, state);
+            if (clusterDownError != null) {
+                return clusterDownError;
             }
         }
-        if (slots.isOwnedAndNotFrozen(slot) || belongsToThisShard(slot, command, session, slots)) {
-            boolean isReplica = slots.isReplica() || (restrictions & ServingState.REPLICA) != 0;
-            return isReplica ? checkOnReplica(restrictions, slot, command, session, state, slots) : null;
+        if (slotMap.isOwnedAndNotFrozen(slot) || belongsToThisShard(slot, command, session, slotMap)) {
+            boolean isReplica = slotMap.isReplica() || (restrictions & ServingState.REPLICA) != 0;
+            return isReplica ? checkOnReplica(restrictions, slot, command, session, state, slotMap) : null;
         }
-        return slots.isFrozen(slot)
+        return slotMap.isFrozen(slot)
                 ? checkFrozenSlot(restrictions, session)
-                : redirectOrWait(slot, command, session, state, slots);
+                : redirectOrWait(slot, command, session, state, slotMap);
     }
 
     /// Whether this shard may run the command. On a slot that it does not own, it runs the commands of redirected
     /// clients, and those that move keys or delete stale copies. A cancelled move may leave keys in a foreign slot.
-    private static boolean belongsToThisShard(int slot, Command command, Session session, SlotMap slots) {
-        return switch (slots.stateOf(slot)) {
-            case OWNED, MIGRATING -> !slots.isFrozen(slot);
+    private static boolean belongsToThisShard(int slot, Command command, Session session, SlotMap slotMap) {
+        return switch (slotMap.stateOf(slot)) {
+            case OWNED, MIGRATING -> !slotMap.isFrozen(slot);
             case IMPORTING ->
-                slots.isMaster() && (isAskingRequest(command, session) || isKeyMigrationCommand(command, session));
-            case IMPORTING_ATOMICALLY -> slots.isMaster() && session.caller() == Caller.INTERNAL;
-            case MOVED_AWAY -> session.options().isLimitedToMovedSlots();
-            case FOREIGN -> slots.isMaster() && isKeyMigrationCommand(command, session);
+                slotMap.isMaster() && (isAskingRequest(command, session) || isKeyMigrationCommand(command, session));
+            case IMPORTING_ATOMICALLY -> slotMap.isMaster() && session.caller() == Caller.INTERNAL;
+            case MOVED_AWAY -> session.options().isLimitedToMovedAwaySlots();
+            case FOREIGN -> slotMap.isMaster() && isKeyMigrationCommand(command, session);
         };
     }
 
@@ -99,40 +99,40 @@ final class Route {
 
     /// Routes a command that belongs to this shard, on a node that is not its master, or not yet.
     private static @Nullable CommandException checkOnReplica(
-            int restrictions, int slot, Command command, Session session, ServingState state, SlotMap slots) {
-        if (slots.isFrozen(slot)) {
+            int restrictions, int slot, Command command, Session session, ServingState state, SlotMap slotMap) {
+        if (slotMap.isFrozen(slot)) {
             return checkFrozenSlot(restrictions, session);
         }
         // As in Redis, whose replicas serve the channels of their shard (cluster.c, getNodeByQuery).
-        boolean suitsReplicas = command.has(Flag.PUBSUB) || (session.options().isReadonly() && command.isRead);
-        if (suitsReplicas && !slots.isMaster()) {
+        boolean mayRunOnReplica = command.has(Flag.PUBSUB) || (session.options().isReadonly() && command.isRead);
+        if (mayRunOnReplica && !slotMap.isMaster()) {
             return null;
         }
         if ((restrictions & ServingState.MASTER_CHANGING) != 0) {
             return RETRY_LATER;
         }
-        return redirectOrWait(slot, command, session, state, slots);
+        return redirectOrWait(slot, command, session, state, slotMap);
     }
 
     /// A script that holds the slot's lock may continue, because the last copy begins only after it has ended. A script
     /// that does not hold it yet is refused when it tries to take it.
     private static @Nullable CommandException checkFrozenSlot(int restrictions, Session session) {
-        return session.caller() == Caller.SCRIPT ? null : frozenSlotOutcome(restrictions);
+        return session.caller() == Caller.SCRIPT ? null : frozenSlotError(restrictions);
     }
 
     /// Redirects a command, unless the next map may bring its slot here.
     private static CommandException redirectOrWait(
-            int slot, Command command, Session session, ServingState state, SlotMap slots) {
-        boolean mayBeOwnSoon = shouldAwaitNewerMap(slot, command, session, slots)
-                || shouldAwaitSlotMigration(slot, session, slots, state);
-        return mayBeOwnSoon ? CLUSTER_MAP_OUTDATED : redirectToOwner(slot, slots, session, state);
+            int slot, Command command, Session session, ServingState state, SlotMap slotMap) {
+        boolean mayOwnSlotSoon = shouldAwaitNewerMap(slot, command, session, slotMap)
+                || shouldAwaitSlotMigration(slot, session, slotMap, state);
+        return mayOwnSlotSoon ? CLUSTER_MAP_OUTDATED : redirectToOwner(slot, slotMap, session, state);
     }
 
     /// The error for a command on keys or shard channels while the cluster is down; null if it may run. [Admission]
     /// refuses the writes of a master that is cut off.
     static @Nullable CommandException checkClusterDown(int restrictions, Command command, ServingState state) {
-        boolean isUncovered = (restrictions & ServingState.SLOTS_UNCOVERED) != 0;
-        if (!isUncovered
+        boolean hasUncoveredSlots = (restrictions & ServingState.SLOTS_UNCOVERED) != 0;
+        if (!hasUncoveredSlots
                 && (restrictions & (ServingState.LEASE_EXPIRED | ServingState.REPLICA)) != ServingState.LEASE_EXPIRED) {
             return null;
         }
@@ -140,11 +140,11 @@ final class Route {
         if (command.has(Flag.PUBSUB) ? !config.allowsShardChannelsWhenDown() : !config.allowsReadsWhenDown()) {
             return CommandException.CLUSTER_DOWN;
         }
-        return isUncovered && command.isWrite ? CommandException.CLUSTER_READ_ONLY : null;
+        return hasUncoveredSlots && command.isWrite ? CommandException.CLUSTER_READ_ONLY : null;
     }
 
     /// The outcome of a command that needs a frozen slot.
-    static CommandException frozenSlotOutcome(int restrictions) {
+    static CommandException frozenSlotError(int restrictions) {
         return (restrictions & ServingState.SLOT_OWNER_UNKNOWN) == 0
                 ? RETRY_LATER
                 : CommandException.SLOT_OWNER_UNKNOWN;
@@ -152,13 +152,13 @@ final class Route {
 
     /// A client that has waited goes back to the owner when the slot begins to move here. Its redirect may be from
     /// an earlier move, and its key still at the source.
-    private static boolean shouldAwaitNewerMap(int slot, Command command, Session session, SlotMap slots) {
+    private static boolean shouldAwaitNewerMap(int slot, Command command, Session session, SlotMap slotMap) {
         if (command.has(Flag.ASKING) && !session.options().isAsking()) {
             session.options().setAsking(true);
         }
         if (!session.options().isAsking()
-                || !slots.isMaster()
-                || slots.stateOf(slot) == SlotState.IMPORTING
+                || !slotMap.isMaster()
+                || slotMap.stateOf(slot) == SlotState.IMPORTING
                 || System.nanoTime() - session.options().askingReceivedAtNs() >= NEWER_MAP_WAIT_NS) {
             return false;
         }
@@ -167,8 +167,8 @@ final class Route {
     }
 
     /// A script cannot wait, because it may have written already.
-    private static boolean shouldAwaitSlotMigration(int slot, Session session, SlotMap slots, ServingState state) {
-        return slots.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
+    private static boolean shouldAwaitSlotMigration(int slot, Session session, SlotMap slotMap, ServingState state) {
+        return slotMap.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
                 && state.isAwaitingMigratedSlots()
                 && session.caller() == Caller.CLIENT;
     }
@@ -182,8 +182,8 @@ final class Route {
     /// admitted by ASKING, it may continue to wait.
     static @Nullable CommandException checkBlockedClient(
             int slot, Command command, Session session, ServingState state) {
-        var slots = state.slotMap();
-        boolean isImporting = slots.stateOf(slot) == SlotState.IMPORTING && slots.isMaster();
+        var slotMap = state.slotMap();
+        boolean isImporting = slotMap.stateOf(slot) == SlotState.IMPORTING && slotMap.isMaster();
         return isImporting ? null : checkSlot(slot, command, session, state);
     }
 
@@ -191,27 +191,29 @@ final class Route {
     /// is held, so that no key can move meanwhile. As in Redis, keys that have moved and new keys belong to the
     /// target, and a command on several keys must wait until all of them are on one node.
     ///
-    /// @param slots the map that was used to find the keys
-    /// @param presentCount how many of the keys are here
-    /// @param missingCount how many are not here
+    /// @param slotMap the map that was used to find the keys
+    /// @param presentKeyCount how many of the keys are here
+    /// @param missingKeyCount how many are not here
     static @Nullable CommandException checkMovingKeys(
             int slot,
             Command command,
             Session session,
             ServingState state,
-            SlotMap slots,
-            int presentCount,
-            int missingCount) {
-        if (missingCount == 0 || !command.usesKeys() || isKeyMigrationCommand(command, session)) {
+            SlotMap slotMap,
+            int presentKeyCount,
+            int missingKeyCount) {
+        if (missingKeyCount == 0 || !command.usesKeys() || isKeyMigrationCommand(command, session)) {
             return null;
         }
-        if (slots.stateOf(slot).isImporting()) {
-            return presentCount + missingCount > 1 ? CommandException.TRY_AGAIN : null;
+        if (slotMap.stateOf(slot).isImporting()) {
+            return presentKeyCount + missingKeyCount > 1 ? CommandException.KEYS_MOVING_TRY_AGAIN : null;
         }
         if (isKeyMigratedBackToOwner(command, session) && !state.isMovingSlotEmpty(slot)) {
             return null;
         }
-        return presentCount > 0 ? CommandException.TRY_AGAIN : askRedirect(slot, session, state, slots);
+        return presentKeyCount > 0
+                ? CommandException.KEYS_MOVING_TRY_AGAIN
+                : askRedirect(slot, session, state, slotMap);
     }
 
     /// Whether another node's MIGRATE brings a key back to the owner of a moving slot, as `redis-cli --cluster fix`
@@ -222,28 +224,35 @@ final class Route {
 
     /// Like [#checkSlot(int, Command, Session, ServingState)]. If the slot's keys are moving, the result also
     /// depends on which keys are here.
-    static @Nullable CommandException checkKeys(MovingKeys keys, Command command, Session session, ServingState state) {
-        var slots = state.slotMap();
-        var redirect = checkSlot(keys.slot(), command, session, state);
+    static @Nullable CommandException checkKeys(
+            MovingKeys movingKeys, Command command, Session session, ServingState state) {
+        var slotMap = state.slotMap();
+        var redirect = checkSlot(movingKeys.slot(), command, session, state);
         if (redirect != null) {
             return redirect;
         }
-        if (!slots.stateOf(keys.slot()).isMovingKeyByKey()) {
-            boolean isAtWrongNode = !slots.belongsToOwnShard(keys.slot()) && keys.presentCount() == 0;
+        if (!slotMap.stateOf(movingKeys.slot()).isMovingKeyByKey()) {
+            boolean isAtWrongNode = !slotMap.belongsToOwnShard(movingKeys.slot()) && movingKeys.presentKeyCount() == 0;
             return isAtWrongNode && command.name.equals("migrate")
-                    ? redirectToOwner(keys.slot(), slots, session, state)
+                    ? redirectToOwner(movingKeys.slot(), slotMap, session, state)
                     : null;
         }
-        var outcome =
-                checkMovingKeys(keys.slot(), command, session, state, slots, keys.presentCount(), keys.missingCount());
-        if (outcome != null && keys.hasKeyInTransit()) {
+        var routingError = checkMovingKeys(
+                movingKeys.slot(),
+                command,
+                session,
+                state,
+                slotMap,
+                movingKeys.presentKeyCount(),
+                movingKeys.missingKeyCount());
+        if (routingError != null && movingKeys.hasKeyInTransit()) {
             return KEY_IN_TRANSIT;
         }
-        if (outcome != null) {
+        if (routingError != null) {
             // Replicas must have the deletion of the keys first: see StrictGate.
             session.replyDependencies().noteDataRead(state.masterGeneration());
         }
-        return outcome;
+        return routingError;
     }
 
     /// Checks again whether this node may write, with the slot locked.
@@ -255,9 +264,9 @@ final class Route {
         if (session.caller() == Caller.MASTER) {
             return (restrictions & ServingState.ANY_WRITE_PAUSE) == 0 ? null : RETRY_LATER;
         }
-        int others = restrictions
+        int relevantRestrictions = restrictions
                 & ~ServingState.SLOW_COMMAND_RUNNING; // a command that loads a library is a long command itself
-        if (others == (ServingState.CLUSTER_MODE | ServingState.REPLICA)
+        if (relevantRestrictions == (ServingState.CLUSTER_MODE | ServingState.REPLICA)
                 && isFunctionCommandOnNewNode(command, state, journal)) {
             return null;
         }
@@ -280,29 +289,29 @@ final class Route {
     /// A forgotten node is not new. It would write in the epoch of its former master, whose own records it would
     /// then skip.
     private static boolean isFunctionCommandOnNewNode(Command command, ServingState state, Journal journal) {
-        var now = state.slotMap();
+        var slotMap = state.slotMap();
         return command.name.startsWith("function|")
-                && now.shardOfNode(now.ownNodeId()) == null
+                && slotMap.shardOfNode(slotMap.ownNodeId()) == null
                 && journal.epochHistory().epoch() == 0;
     }
 
     private static @Nullable CommandException askRedirect(
-            int slot, Session session, ServingState state, SlotMap slots) {
-        var move = slots.moveOfSlot(slot);
-        var target = move == null ? null : slots.shard(move.getTarget());
-        var master = target == null ? null : slots.masterOf(target);
+            int slot, Session session, ServingState state, SlotMap slotMap) {
+        var slotMove = slotMap.moveOfSlot(slot);
+        var targetShard = slotMove == null ? null : slotMap.shard(slotMove.getTarget());
+        var master = targetShard == null ? null : slotMap.masterOf(targetShard);
         return master == null ? null : CommandException.ask(slot, state.redirectAddress(master, session));
     }
 
-    private static CommandException redirectToOwner(int slot, SlotMap slots, Session session, ServingState state) {
-        var shard = slots.shardOfSlot(slot);
+    private static CommandException redirectToOwner(int slot, SlotMap slotMap, Session session, ServingState state) {
+        var shard = slotMap.shardOfSlot(slot);
         if (shard == null) {
-            return slots.assignedSlotCount() == HashSlot.COUNT
+            return slotMap.assignedSlotCount() == HashSlot.COUNT
                     ? CommandException.CLUSTER_DOWN
                     : CommandException.SLOT_NOT_SERVED;
         }
-        var master = slots.masterOf(shard);
-        if (master == null || master.getId().equals(slots.ownNodeId())) {
+        var master = slotMap.masterOf(shard);
+        if (master == null || master.getId().equals(slotMap.ownNodeId())) {
             // The map names this node as the master, but no epoch has made it the master yet.
             return CommandException.CLUSTER_DOWN;
         }

@@ -13,7 +13,7 @@ import io.redpoll.node.session.Session;
 /// Locks the slots of a command, and checks before and after that whether this node may run it. A check that fails
 /// throws the redirection or error of [Route]. Each dispatcher has one instance.
 final class Router {
-    private final ServingState state;
+    private final ServingState servingState;
     private final Journal journal;
     private final HeldSlots heldSlots;
     private final MovingKeys movingKeys;
@@ -22,15 +22,15 @@ final class Router {
 
     /// The serial number of the map that was used to route the batch's commands. If it has changed since, a command
     /// is routed again when its slot is locked.
-    private long batchSlotMapId;
+    private long slotMapIdAtBatchStart;
 
     Router(
-            ServingState state,
+            ServingState servingState,
             Journal journal,
             HeldSlots heldSlots,
             MovingKeys movingKeys,
             KeysInTransit keysInTransit) {
-        this.state = state;
+        this.servingState = servingState;
         this.journal = journal;
         this.heldSlots = heldSlots;
         this.movingKeys = movingKeys;
@@ -38,7 +38,7 @@ final class Router {
     }
 
     void beginBatch() {
-        batchSlotMapId = state.slotMap().instanceId();
+        slotMapIdAtBatchStart = servingState.slotMap().instanceId();
     }
 
     /// The keys that [#addKeySlots] has found last.
@@ -63,7 +63,7 @@ final class Router {
         routeAddedSlots(command, session);
         requireKeysNotFrozen(call);
         lockAddedOrAllSlots(command);
-        requireStillMaster(heldSlots.onlySlot(), command, session);
+        requireStillMaster(heldSlots.soleSlotOrNone(), command, session);
         rerouteIfKeysMayHaveMoved(call);
     }
 
@@ -90,7 +90,7 @@ final class Router {
 
     /// Locks the slots that were added, or all slots if the command may use keys in other slots.
     private void lockAddedOrAllSlots(Command command) {
-        if (command.usesUndeclaredKeys && !state.isClusterEnabled()) {
+        if (command.usesUndeclaredKeys && !servingState.isClusterEnabled()) {
             heldSlots.lockAll();
         } else {
             heldSlots.lockAddedSlots();
@@ -100,13 +100,13 @@ final class Router {
     void addKeySlots(Command command, Call call) {
         command.findKeys(call, keyPositions);
         for (int i = 0; i < keyPositions.count(); i++) {
-            heldSlots.add(call.at(keyPositions.positionOf(i)).slot());
+            heldSlots.addSlotToLock(call.at(keyPositions.positionOf(i)).slot());
         }
     }
 
     /// In cluster mode: checks that all keys of the command are in one slot, and that this node serves it.
     private void routeAddedSlots(Command command, Session session) {
-        if (!state.isClusterEnabled() || keyPositions.count() == 0) {
+        if (!servingState.isClusterEnabled() || keyPositions.count() == 0) {
             return;
         }
         if (!heldSlots.hasSingleAddedSlot()) {
@@ -116,8 +116,8 @@ final class Router {
     }
 
     void requireSlotServedHere(int slot, Command command, Session session) {
-        if (state.isClusterEnabled()) {
-            var redirect = Route.checkSlot(slot, command, session, state);
+        if (servingState.isClusterEnabled()) {
+            var redirect = Route.checkSlot(slot, command, session, servingState);
             if (redirect != null) {
                 throw redirect;
             }
@@ -129,25 +129,25 @@ final class Router {
     ///
     /// @param slot the command's slot; [Frame#NO_SLOT] if the command works on more than one
     void requireStillMaster(int slot, Command command, Session session) {
-        int restrictions = state.restrictions();
+        int restrictions = servingState.restrictions();
         if (!command.isWrite
                 || (restrictions & (ServingState.REPLICA | ServingState.LOADING | ServingState.ANY_WRITE_PAUSE)) == 0) {
             return;
         }
-        var refused = Route.checkStillMaster(restrictions, slot, command, session, state, journal);
-        if (refused != null) {
+        var refusalError = Route.checkStillMaster(restrictions, slot, command, session, servingState, journal);
+        if (refusalError != null) {
             heldSlots.release();
-            throw refused;
+            throw refusalError;
         }
     }
 
     /// Holds the command back if any slot is frozen. Called with all locks held, before a command that may change any
     /// key.
     void requireNoFrozenSlots() {
-        int restrictions = state.restrictions();
+        int restrictions = servingState.restrictions();
         if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOT_OWNER_UNKNOWN)) != 0) {
             heldSlots.release();
-            throw Route.frozenSlotOutcome(restrictions);
+            throw Route.frozenSlotError(restrictions);
         }
     }
 
@@ -177,26 +177,26 @@ final class Router {
     /// moving, if the map has changed since routing, or if this node has stepped down and the map does not show it
     /// yet.
     boolean maySlotHaveMoved(int slot) {
-        if (!state.isClusterEnabled()) {
+        if (!servingState.isClusterEnabled()) {
             return false;
         }
-        var slots = state.slotMap();
-        return slots.instanceId() != batchSlotMapId
-                || !slots.isOwnedAndNotFrozen(slot)
-                || (state.hasRestriction(ServingState.REPLICA) && slots.isMaster());
+        var slotMap = servingState.slotMap();
+        return slotMap.instanceId() != slotMapIdAtBatchStart
+                || !slotMap.isOwnedAndNotFrozen(slot)
+                || (servingState.hasRestriction(ServingState.REPLICA) && slotMap.isMaster());
     }
 
     /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are
     /// here.
     private void requireKeysOnThisNode(Command command, Call call, Session session) {
         movingKeys.reset();
-        movingKeys.add(call);
+        movingKeys.addKeysOf(call);
         requireKeysOnThisNode(movingKeys, command, session);
     }
 
-    /// @param keys the keys of a command, or of all commands of a transaction
-    void requireKeysOnThisNode(MovingKeys keys, Command command, Session session) {
-        var redirect = Route.checkKeys(keys, command, session, state);
+    /// @param movingKeys the keys of a command, or of all commands of a transaction
+    void requireKeysOnThisNode(MovingKeys movingKeys, Command command, Session session) {
+        var redirect = Route.checkKeys(movingKeys, command, session, servingState);
         if (redirect != null) {
             heldSlots.release();
             throw redirect;
@@ -210,6 +210,6 @@ final class Router {
     int addSlotsAndRoute(Session session, Command command, Call call) {
         addKeySlots(command, call);
         routeAddedSlots(command, session);
-        return state.isClusterEnabled() && keyPositions.count() > 0 ? heldSlots.firstAddedSlot() : Frame.NO_SLOT;
+        return servingState.isClusterEnabled() && keyPositions.count() > 0 ? heldSlots.firstAddedSlot() : Frame.NO_SLOT;
     }
 }

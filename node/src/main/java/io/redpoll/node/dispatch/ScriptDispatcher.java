@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// before it has changed anything, it restarts with all slots locked, which has no visible effect. Otherwise it
 /// waits for the extra lock with a timeout, because two such scripts could deadlock.
 final class ScriptDispatcher implements ScriptCalls {
-    static final long EXTRA_LOCK_TIMEOUT_NS = 100_000_000;
+    static final long UNDECLARED_LOCK_TIMEOUT_NS = 100_000_000;
     private static final Bounds NO_SCRIPT_BOUNDS = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
 
     /// Decides the race between a script's first write and a thread that wants to kill the script.
@@ -43,23 +43,23 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     private final Dispatcher dispatcher;
-    private final CommandTimer timer;
+    private final CommandTimer commandTimer;
     private final Counters counters;
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
     private final AtomicBoolean mayScriptsRunDebug;
     private final CommandFinder commandFinder;
-    private final ServingState state;
+    private final ServingState servingState;
     private final HeldSlots heldSlots;
     private final Router router;
-    private final LoopHandoff handoff;
-    private final Session session;
+    private final LoopHandoff loopHandoff;
+    private final Session scriptSession;
     private final KeyPositions keyPositions = new KeyPositions();
     private final KeyPositions declaredKeyPositions = new KeyPositions();
     private final Access access;
 
-    private @Nullable Call innerCall;
+    private @Nullable Call reusableCommandCall;
     private @Nullable Call scriptCall;
-    private Bounds bounds = NO_SCRIPT_BOUNDS;
+    private Bounds scriptBounds = NO_SCRIPT_BOUNDS;
     private final BitSet declaredSlots = new BitSet();
     private int restrictionsAtStart;
     private boolean hasMemoryForWrites;
@@ -80,30 +80,30 @@ final class ScriptDispatcher implements ScriptCalls {
 
     ScriptDispatcher(
             Dispatcher dispatcher,
-            CommandTimer timer,
-            ServingState state,
+            CommandTimer commandTimer,
+            ServingState servingState,
             CommandTable table,
             Counters counters,
-            LongCommands longCommands,
+            LongCommands longRunningCommands,
             AtomicBoolean mayScriptsRunDebug,
             Access access,
             HeldSlots heldSlots,
             Router router,
-            LoopHandoff handoff) {
+            LoopHandoff loopHandoff) {
         this.dispatcher = dispatcher;
-        this.timer = timer;
+        this.commandTimer = commandTimer;
         this.counters = counters;
-        this.longCommands = longCommands;
+        this.longRunningCommands = longRunningCommands;
         this.mayScriptsRunDebug = mayScriptsRunDebug;
         this.commandFinder = new CommandFinder(table, false);
-        this.state = state;
+        this.servingState = servingState;
         this.access = access;
         this.heldSlots = heldSlots;
         this.router = router;
-        this.handoff = handoff;
-        this.session = Session.forScripts(
+        this.loopHandoff = loopHandoff;
+        this.scriptSession = Session.forScripts(
                 new RespWriter(ByteBufAllocator.DEFAULT),
-                () -> mayMoveToWorker && mayRestart(),
+                () -> mayMoveToWorker && mayRestartScript(),
                 access::tryMakeRoomForMasterData);
     }
 
@@ -112,10 +112,10 @@ final class ScriptDispatcher implements ScriptCalls {
     /// @param hasEnoughMemory whether there is memory for writes
     void beginScript(Call newScriptCall, Bounds newBounds, boolean hasEnoughMemory) {
         scriptCall = newScriptCall;
-        bounds = newBounds;
+        scriptBounds = newBounds;
         hasMemoryForWrites = hasEnoughMemory;
-        startedAtNs = timer.measurementStartNs();
-        restrictionsAtStart = isFromMaster() ? 0 : state.restrictions();
+        startedAtNs = commandTimer.measurementStartNs();
+        restrictionsAtStart = isFromMaster() ? 0 : servingState.restrictions();
         writeRefusalError = null;
         writeState.setRelease(Writes.ALLOWED);
         hasWritten = false;
@@ -131,10 +131,10 @@ final class ScriptDispatcher implements ScriptCalls {
                 ? newScriptCall.at(keyPositions.positionOf(0)).slot()
                 : -1;
         mayMoveToWorker = newScriptCall.mayMoveToWorker();
-        session.copyContextFrom(newScriptCall.session());
-        session.delegation().chargeRepliesTo(newScriptCall.session());
-        session.reply().setProtocol(2);
-        session.replyDependencies().noteLastWritePosition(0);
+        scriptSession.copyContextFrom(newScriptCall.session());
+        scriptSession.delegation().chargeRepliesTo(newScriptCall.session());
+        scriptSession.reply().setProtocol(2);
+        scriptSession.replyDependencies().noteLastWritePosition(0);
     }
 
     private boolean isFromMaster() {
@@ -142,13 +142,13 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     void endScript() {
-        bounds = NO_SCRIPT_BOUNDS; // they refer to the script or its library, which may be removed
-        session.reply().clear();
+        scriptBounds = NO_SCRIPT_BOUNDS; // they refer to the script or its library, which may be removed
+        scriptSession.reply().clear();
     }
 
     @Override
-    public RespWriter reply() {
-        return session.reply();
+    public RespWriter commandReply() {
+        return scriptSession.reply();
     }
 
     @Override
@@ -157,12 +157,12 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     @Override
-    public boolean mayRestart() {
-        return !hasWritten && !hasPublished && bounds.variables().areUnchanged();
+    public boolean mayRestartScript() {
+        return !hasWritten && !hasPublished && scriptBounds.scriptVariables().areUnchanged();
     }
 
     @Override
-    public void setPropagating(boolean isEnabled) {
+    public void setWritesReplicated(boolean isEnabled) {
         propagatesWrites = isEnabled;
     }
 
@@ -178,7 +178,7 @@ final class ScriptDispatcher implements ScriptCalls {
 
     @Override
     public long elapsedNs() {
-        return timer.restartMeasurement() - startedAtNs;
+        return commandTimer.restartMeasurement() - startedAtNs;
     }
 
     @Override
@@ -186,56 +186,61 @@ final class ScriptDispatcher implements ScriptCalls {
         try {
             runCommand(arguments, count);
         } catch (CommandException e) {
-            counters.countErrorReply(e.code());
+            counters.countErrorReply(e.errorCode());
             throw e;
         }
     }
 
     @Override
-    public boolean mayRun(Slice[] arguments, int count) {
+    public boolean isCommandPermitted(Slice[] arguments, int count) {
         var command = commandFinder.find(arguments, count);
         if (command == Command.UNKNOWN || !command.acceptsArgumentCount(count)) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
-        var current = reusableCallFor(command);
-        current.resetForArguments(session, command, arguments, count);
-        return Authorization.mayRun(current);
+        var commandCall = reusableCallFor(command);
+        commandCall.resetForArguments(scriptSession, command, arguments, count);
+        return Authorization.mayRun(commandCall);
     }
 
     private void runCommand(Slice[] arguments, int count) {
-        session.reply().clear();
+        scriptSession.reply().clear();
         var command = commandFinder.find(arguments, count);
         if (command == Command.UNKNOWN || (command.hasSubcommands() && count > 1)) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
-        boolean isExempt =
+        boolean isExemptFromNoScript =
                 mayScriptsRunDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
-        var refused = Admission.checkScriptCommand(
-                command, count, bounds, restrictionsAtStart, hasMemoryForWrites || hasWritten, isExempt);
-        if (refused != null) {
-            timer.countRejection(command);
-            throw refused;
+        var refusalError = Admission.checkScriptCommand(
+                command,
+                count,
+                scriptBounds,
+                restrictionsAtStart,
+                hasMemoryForWrites || hasWritten,
+                isExemptFromNoScript);
+        if (refusalError != null) {
+            commandTimer.countRejection(command);
+            throw refusalError;
         }
-        var current = reusableCallFor(command);
-        current.resetForArguments(session, command, arguments, count);
+        var commandCall = reusableCallFor(command);
+        commandCall.resetForArguments(scriptSession, command, arguments, count);
         if (!propagatesWrites) {
-            current.journalNothing();
+            commandCall.journalNothing();
         }
-        var forbidden = Admission.checkPermissions(current, Authorization.Context.LUA);
-        if (forbidden != null) {
-            timer.countRejection(command);
-            throw forbidden;
+        var permissionError = Admission.checkPermissions(commandCall, Authorization.Context.LUA);
+        if (permissionError != null) {
+            commandTimer.countRejection(command);
+            throw permissionError;
         }
         boolean hadLock = heldSlots.holdsAny();
         try {
-            requireLocks(command, current);
+            acquireLocksFor(command, commandCall);
         } finally { // the script may catch the error, and keeps the lock
             if (!hadLock && heldSlots.holdsAny() && !isFromMaster()) {
-                checkWritesAfterFirstLock();
+                updateWriteRefusalAfterLock();
             }
         }
         if (command.isWrite && writeRefusalError != null) {
-            timer.countRejection(command);
+            commandTimer.countRejection(command);
             throw writeRefusalError;
         }
         if (command.isWrite
@@ -244,14 +249,14 @@ final class ScriptDispatcher implements ScriptCalls {
             throw CommandException.error("Script killed by user");
         }
         try {
-            dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
+            dispatcher.runInScript(scriptSession, command, commandCall, Dispatcher.slotOf(command, commandCall));
         } catch (CommandException e) {
             hasWritten |=
                     command.isWrite && (access.changeCount() > 0 || e == CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT);
             throw e;
         }
         if (command.isRead) {
-            trackReads(current);
+            trackReads(commandCall);
         }
         if (command.isWrite) {
             hasWritten = true;
@@ -260,45 +265,45 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
-    private void checkWritesAfterFirstLock() {
-        if (state.hasRestriction(ServingState.REPLICA)) {
+    private void updateWriteRefusalAfterLock() {
+        if (servingState.hasRestriction(ServingState.REPLICA)) {
             writeRefusalError = CommandException.READ_ONLY;
-        } else if (state.hasRestriction(Admission.WRITES_STOPPED_MASK | ServingState.MASTER_CHANGING)) {
+        } else if (servingState.hasRestriction(Admission.WRITES_STOPPED_MASK | ServingState.MASTER_CHANGING)) {
             writeRefusalError = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }
 
     /// Tracks the keys of a command for client-side caching. The keys that a script actually reads are tracked, not its
     /// declared keys.
-    private void trackReads(Call read) {
-        var script = scriptCall;
-        if (script != null && script.session().tracksReadKeys()) {
-            dispatcher.trackReads(read, script.session());
+    private void trackReads(Call readCall) {
+        var runningScriptCall = scriptCall;
+        if (runningScriptCall != null && runningScriptCall.session().tracksReadKeys()) {
+            dispatcher.trackReads(readCall, runningScriptCall.session());
         }
     }
 
     private Call reusableCallFor(Command command) {
-        var current = innerCall;
-        if (current == null) {
-            current = dispatcher.newCall(session, command);
-            innerCall = current;
+        var commandCall = reusableCommandCall;
+        if (commandCall == null) {
+            commandCall = dispatcher.newCall(scriptSession, command);
+            reusableCommandCall = commandCall;
         }
-        return current;
+        return commandCall;
     }
 
-    private void requireLocks(Command command, Call current) {
+    private void acquireLocksFor(Command command, Call commandCall) {
         if (!command.hasKeys()) {
             if (command.isRead || command.isWrite) {
                 lockAllSlots();
             }
             return;
         }
-        command.findKeys(current, keyPositions);
-        if (state.isClusterEnabled() && !isFromMaster()) {
-            requireOneSlot(command, current);
+        command.findKeys(commandCall, keyPositions);
+        if (servingState.isClusterEnabled() && !isFromMaster()) {
+            requireOneSlot(command, commandCall);
         }
         for (int i = 0; i < keyPositions.count(); i++) {
-            var key = current.at(keyPositions.positionOf(i));
+            var key = commandCall.at(keyPositions.positionOf(i));
             int slot = key.slot();
             requireServedHere(slot, command);
             usedOnlyDeclaredKeys &= declaredSlots.get(slot);
@@ -309,17 +314,17 @@ final class ScriptDispatcher implements ScriptCalls {
                 requireKeyOnThisNode(key, command);
             }
         }
-        if (command.usesUndeclaredKeys && !state.isClusterEnabled()) {
+        if (command.usesUndeclaredKeys && !servingState.isClusterEnabled()) {
             lockAllSlots();
         }
     }
 
     /// A script may use several slots, but each of its commands only one. A slot migration could not repeat it
     /// otherwise.
-    private void requireOneSlot(Command command, Call current) {
+    private void requireOneSlot(Command command, Call commandCall) {
         for (int i = 1; i < keyPositions.count(); i++) {
-            if (current.at(keyPositions.positionOf(i)).slot()
-                    != current.at(keyPositions.positionOf(0)).slot()) {
+            if (commandCall.at(keyPositions.positionOf(i)).slot()
+                    != commandCall.at(keyPositions.positionOf(0)).slot()) {
                 throw CommandException.error("Command '" + command.name
                         + "' in script attempted to access keys that don't hash to the same slot");
             }
@@ -331,42 +336,43 @@ final class ScriptDispatcher implements ScriptCalls {
         if (heldSlots.holdsAll()) {
             return;
         }
-        if (mayRestart()) {
+        if (mayRestartScript()) {
             throw UndeclaredKeyException.INSTANCE;
         }
         handOffLoopBeforeWaiting();
-        if (!heldSlots.tryLockAllOtherSlots(EXTRA_LOCK_TIMEOUT_NS)) {
+        if (!heldSlots.tryLockAllOtherSlots(UNDECLARED_LOCK_TIMEOUT_NS)) {
             throw CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
         }
         access.setHoldsAllLocks(true); // until the script ends
-        if (state.hasRestriction(ServingState.SLOTS_FROZEN | ServingState.SLOT_OWNER_UNKNOWN)) {
+        if (servingState.hasRestriction(ServingState.SLOTS_FROZEN | ServingState.SLOT_OWNER_UNKNOWN)) {
             writeRefusalError = CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
             throw writeRefusalError; // another node may have the final copy of some keys
         }
     }
 
     private void lockUndeclaredSlot(int slot, Command command) {
-        if (mayRestart()) {
+        if (mayRestartScript()) {
             throw UndeclaredKeyException.INSTANCE;
         }
         handOffLoopBeforeWaiting();
-        if (!heldSlots.tryLockExtraSlot(slot, EXTRA_LOCK_TIMEOUT_NS, () -> stillServesSlot(slot, command))) {
+        if (!heldSlots.tryLockExtraSlot(slot, UNDECLARED_LOCK_TIMEOUT_NS, () -> stillServesSlot(slot, command))) {
             throw CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
         }
     }
 
     /// Hands the event loop off if the script may have to wait for the lock of a slow command.
     private void handOffLoopBeforeWaiting() {
-        if (longCommands.isAnyRunning()) {
-            handoff.handOffIfPossible();
+        if (longRunningCommands.isAnyRunning()) {
+            loopHandoff.handOffIfPossible();
         }
     }
 
     /// Whether this node still serves a slot that the running script has just locked. If the slot is frozen, its next
     /// owner may already have the final copy.
     private boolean stillServesSlot(int slot, Command command) {
-        return !state.isClusterEnabled()
-                || (!state.slotMap().isFrozen(slot) && Route.checkSlot(slot, command, session, state) == null);
+        return !servingState.isClusterEnabled()
+                || (!servingState.slotMap().isFrozen(slot)
+                        && Route.checkSlot(slot, command, scriptSession, servingState) == null);
     }
 
     /// While a slot is moving, a script may use its declared keys, which were checked before it began, and other keys
@@ -375,22 +381,23 @@ final class ScriptDispatcher implements ScriptCalls {
         if (isDeclaredKey(key)) {
             return;
         }
-        var slots = state.slotMap();
-        boolean isHere =
-                !slots.stateOf(key.slot()).isMovingKeyByKey() || access.keys().existsIn(session.db(), key);
-        if (!isHere && Route.checkMovingKeys(key.slot(), command, session, state, slots, 0, 1) != null) {
+        var slotMap = servingState.slotMap();
+        boolean isKeyOnThisNode =
+                !slotMap.stateOf(key.slot()).isMovingKeyByKey() || access.keys().existsIn(scriptSession.db(), key);
+        if (!isKeyOnThisNode
+                && Route.checkMovingKeys(key.slot(), command, scriptSession, servingState, slotMap, 0, 1) != null) {
             throw CommandException.SCRIPT_NON_LOCAL_KEY;
         }
     }
 
     private boolean isDeclaredKey(Slice key) {
-        var script = scriptCall;
-        if (script == null) {
+        var runningScriptCall = scriptCall;
+        if (runningScriptCall == null) {
             return false;
         }
-        script.command().findKeys(script, declaredKeyPositions);
+        runningScriptCall.command().findKeys(runningScriptCall, declaredKeyPositions);
         for (int i = 0; i < declaredKeyPositions.count(); i++) {
-            if (script.at(declaredKeyPositions.positionOf(i)).sameAs(key)) {
+            if (runningScriptCall.at(declaredKeyPositions.positionOf(i)).sameAs(key)) {
                 return true;
             }
         }
@@ -398,19 +405,19 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     private void requireServedHere(int slot, Command command) {
-        if (!state.isClusterEnabled()) {
+        if (!servingState.isClusterEnabled()) {
             return;
         }
-        if (Route.checkSlot(slot, command, session, state) != null) {
+        if (Route.checkSlot(slot, command, scriptSession, servingState) != null) {
             throw CommandException.SCRIPT_NON_LOCAL_KEY;
         }
-        var down = Route.checkClusterDown(restrictionsAtStart, command, state);
-        if (down != null) {
-            throw down;
+        var clusterDownError = Route.checkClusterDown(restrictionsAtStart, command, servingState);
+        if (clusterDownError != null) {
+            throw clusterDownError;
         }
         if (firstUsedSlot == -1) {
             firstUsedSlot = slot;
-        } else if (slot != firstUsedSlot && !bounds.flags().allowCrossSlotKeys()) {
+        } else if (slot != firstUsedSlot && !scriptBounds.flags().allowCrossSlotKeys()) {
             throw CommandException.SCRIPT_CROSS_SLOT;
         }
     }

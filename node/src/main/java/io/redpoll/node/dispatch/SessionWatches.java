@@ -10,13 +10,13 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Registers and removes the watched keys (WATCH) of the sessions of one event loop.
 final class SessionWatches {
-    private final ServingState state;
+    private final ServingState servingState;
     private final Watches watches;
     private final Access access;
     private final HeldSlots heldSlots;
 
-    SessionWatches(ServingState state, Watches watches, Access access, HeldSlots heldSlots) {
-        this.state = state;
+    SessionWatches(ServingState servingState, Watches watches, Access access, HeldSlots heldSlots) {
+        this.servingState = servingState;
         this.watches = watches;
         this.access = access;
         this.heldSlots = heldSlots;
@@ -30,13 +30,13 @@ final class SessionWatches {
             session.setTransaction(transaction);
         }
         // Looked up before the key is watched: an expired key is removed now, which does not count as a change.
-        long expiresAt = access.keys().expiresAt(key);
+        long expiresAtMs = access.keys().expiresAt(key);
         if (transaction.watchedKeyCount() == 0) {
-            transaction.setClusterMapVersionAtWatch(state.slotMap().version());
+            transaction.setClusterMapVersionAtWatch(servingState.slotMap().version());
         }
         watches.watch(transaction, session.db(), key);
-        if (expiresAt >= 0) {
-            transaction.noteWatchedKeyExpiry(expiresAt);
+        if (expiresAtMs >= 0) {
+            transaction.noteWatchedKeyExpiry(expiresAtMs);
         }
     }
 
@@ -45,7 +45,7 @@ final class SessionWatches {
         var transaction = session.transaction();
         if (transaction != null) {
             watches.unwatch(transaction);
-            if (!transaction.isOpen()) {
+            if (!transaction.isInMulti()) {
                 session.setTransaction(null);
             }
         }
@@ -65,23 +65,23 @@ final class SessionWatches {
     /// transaction that changes the cluster locks none: it uses no keys, and its commands wait for all locks.
     void addWatchedSlots(Transaction transaction) {
         if (transaction.watchedKeyCount() > 0 && !transaction.changesCluster()) {
-            watches.forEachWatchedSlot(transaction, heldSlots::add);
+            watches.forEachWatchedSlot(transaction, heldSlots::addSlotToLock);
         }
     }
 
     /// Whether a watched key may have changed on another node, because its slot moves or has moved there.
     boolean mayWatchedKeyHaveMoved(Transaction transaction) {
-        var slots = state.slotMap();
+        var slotMap = servingState.slotMap();
         return transaction.watchedKeyCount() > 0
-                && transaction.clusterMapVersionAtWatch() != slots.version()
+                && transaction.clusterMapVersionAtWatch() != slotMap.version()
                 && watches.anyWatchedKeyMatches(
-                        transaction, (database, key) -> mayHaveChangedElsewhere(slots, database, key));
+                        transaction, (database, key) -> mayHaveChangedOnOtherNode(slotMap, database, key));
     }
 
-    private boolean mayHaveChangedElsewhere(SlotMap slots, int database, Slice key) {
+    private boolean mayHaveChangedOnOtherNode(SlotMap slotMap, int database, Slice key) {
         int slot = key.slot();
-        if (!slots.stateOf(slot).isMovingKeyByKey()) {
-            return !slots.belongsToOwnShard(slot);
+        if (!slotMap.stateOf(slot).isMovingKeyByKey()) {
+            return !slotMap.belongsToOwnShard(slot);
         }
         return !heldSlots.holds(slot) || !access.keys().existsIn(database, key);
     }

@@ -42,7 +42,7 @@ public final class TransactionCommands implements Family {
             transaction = new Transaction(call.session());
             session.setTransaction(transaction);
         }
-        transaction.open();
+        transaction.beginMulti();
         call.reply().ok();
     }
 

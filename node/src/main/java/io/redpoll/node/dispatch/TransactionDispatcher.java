@@ -32,62 +32,62 @@ final class TransactionDispatcher {
 
     /// After this time, a transaction begins no further change of the cluster, as each keeps a worker waiting.
     private static final long CLUSTER_CHANGES_NS_MAX = TimeUnit.SECONDS.toNanos(30);
-    private static final long STEPS_PER_ARGUMENT = 3;
-    private static final long STEPS_PER_KEY = 2;
-    private static final int BYTES_PER_STEP = 200;
+    private static final long WORK_STEPS_PER_ARGUMENT = 3;
+    private static final long WORK_STEPS_PER_KEY = 2;
+    private static final int BYTES_PER_WORK_STEP = 200;
 
     /// The most elements that SCAN and similar commands look at if no count is given.
     private static final long DEFAULT_SCAN_COUNT = 10;
 
     private final Dispatcher dispatcher;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Notifications notifications;
     private final Access access;
     private final HeldSlots heldSlots;
     private final Router router;
-    private final LoopHandoff handoff;
+    private final LoopHandoff loopHandoff;
     private final CommandJournaller journaller;
-    private final CommandTimer timer;
+    private final CommandTimer commandTimer;
     private final SessionWatches sessionWatches;
     private final MovingKeys movingKeys;
     private final KeyPositions keyPositions = new KeyPositions();
     private final Requests queuedRequests = new Requests();
-    private final MemoryReservation queueReservation = new MemoryReservation(MemoryCeiling.PROCESS);
-    private @Nullable Call innerCall;
-    private boolean isRunning;
+    private final MemoryReservation queueMemoryReservation = new MemoryReservation(MemoryCeiling.PROCESS);
+    private @Nullable Call reusableCommandCall;
+    private boolean isExecRunning;
 
     TransactionDispatcher(
             Dispatcher dispatcher,
-            ServingState state,
+            ServingState servingState,
             Notifications notifications,
             Access access,
             HeldSlots heldSlots,
             Router router,
-            LoopHandoff handoff,
+            LoopHandoff loopHandoff,
             CommandJournaller journaller,
-            CommandTimer timer,
+            CommandTimer commandTimer,
             SessionWatches sessionWatches,
             MovingKeys movingKeys) {
         this.dispatcher = dispatcher;
-        this.state = state;
+        this.servingState = servingState;
         this.notifications = notifications;
         this.access = access;
         this.heldSlots = heldSlots;
         this.router = router;
-        this.handoff = handoff;
+        this.loopHandoff = loopHandoff;
         this.journaller = journaller;
-        this.timer = timer;
+        this.commandTimer = commandTimer;
         this.sessionWatches = sessionWatches;
         this.movingKeys = movingKeys;
     }
 
     /// Whether EXEC is in progress.
-    boolean isRunning() {
-        return isRunning;
+    boolean isExecRunning() {
+        return isExecRunning;
     }
 
     /// Queues a command that was admitted and routed to this node, and replies QUEUED.
-    void queueCommand(Session session, Command command, Call commandCall, Requests requests, int request) {
+    void queueCommand(Session session, Command command, Call commandCall, Requests requests, int requestIndex) {
         var transaction = session.transaction();
         if (transaction == null) {
             return;
@@ -97,17 +97,18 @@ final class TransactionDispatcher {
                     "A transaction that changes the cluster may contain only CLUSTER commands that use no keys");
         }
         transaction.noteQueuedCommand(command, command.mayWrite(commandCall));
-        if (requests.isInline(request)) {
+        if (requests.isInline(requestIndex)) {
             transaction.queueRequest(ByteBufAllocator.DEFAULT, commandCall);
         } else {
-            long start = requests.startAddress(request);
-            int length = (int) (requests.endAddress(request) - start);
-            try (queueReservation) {
+            long requestAddress = requests.startAddress(requestIndex);
+            int requestBytes = (int) (requests.endAddress(requestIndex) - requestAddress);
+            try (queueMemoryReservation) {
                 if (session.caller() == Caller.CLIENT
-                        && !queueReservation.releaseAndTryReserve(transaction.queueGrowthBytesFor(length))) {
+                        && !queueMemoryReservation.releaseAndTryReserve(
+                                transaction.queueGrowthBytesFor(requestBytes))) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
-                transaction.queueRequest(ByteBufAllocator.DEFAULT, start, length, commandCall.count());
+                transaction.queueRequest(ByteBufAllocator.DEFAULT, requestAddress, requestBytes, commandCall.count());
             }
         }
         if (command.name.equals("select") && commandCall.at(1).isLong()) {
@@ -119,7 +120,7 @@ final class TransactionDispatcher {
     /// Runs what was queued, and replies with the array of replies; nil if a watched key was changed.
     void runTransaction(Session session) {
         var transaction = session.transaction();
-        if (transaction == null || !transaction.isOpen()) {
+        if (transaction == null || !transaction.isInMulti()) {
             throw CommandException.EXEC_WITHOUT_MULTI;
         }
         if (transaction.hasQueueingError()) {
@@ -129,11 +130,11 @@ final class TransactionDispatcher {
         if (transaction.changesCluster()) {
             throw OffloadException.INSTANCE;
         }
-        boolean isMovable = session.mayOffload();
-        if (isMovable && handoff.isStandby()) {
+        boolean mayOffload = session.mayOffloadToWorker();
+        if (mayOffload && loopHandoff.isStandby()) {
             moveOffEventLoop(transaction); // it may take longer than estimated
         }
-        if (isMovable && STEPS_PER_ARGUMENT * transaction.commandCount() > Call.EVENT_LOOP_WORK_MAX) {
+        if (mayOffload && WORK_STEPS_PER_ARGUMENT * transaction.commandCount() > Call.EVENT_LOOP_WORK_STEPS_MAX) {
             moveOffEventLoop(transaction); // first, because it takes long to read as many commands
         }
         if (!queuedRequests.tryClearAndReserve(transaction.commandCount(), transaction.argumentCount())) {
@@ -143,18 +144,18 @@ final class TransactionDispatcher {
             }
             access.requireHeapForMasterCommand(transaction.heapBytes());
         }
-        var bytes = transaction.queue();
-        if (bytes != null) {
-            long from = bytes.memoryAddress();
+        var queueBuffer = transaction.queuedRequests();
+        if (queueBuffer != null) {
+            long queueAddress = queueBuffer.memoryAddress();
             new RespReader(RespLimits.INTERNAL)
-                    .read(from, from + bytes.writerIndex(), queuedRequests, Integer.MAX_VALUE);
+                    .read(queueAddress, queueAddress + queueBuffer.writerIndex(), queuedRequests, Integer.MAX_VALUE);
         }
         if (queuedRequests.count() != transaction.commandCount()) {
             throw new IllegalStateException(
                     "of " + transaction.commandCount() + " queued commands " + queuedRequests.count() + " can be read");
         }
-        boolean runsAgain = false;
-        isRunning = true;
+        boolean willBeRetried = false;
+        isExecRunning = true;
         try {
             lockTransactionSlots(session, transaction);
             dispatcher.refreshTimeAfterLocking();
@@ -163,24 +164,24 @@ final class TransactionDispatcher {
                     || sessionWatches.mayWatchedKeyHaveMoved(transaction.watchingTransaction())) {
                 session.reply().nilArray();
             } else {
-                if (isMovable && isTooSlowForLoop(session, transaction.queueBytes(), nowMs)) {
+                if (mayOffload && isTooSlowForLoop(session, transaction.queueBytes(), nowMs)) {
                     moveOffEventLoop(transaction);
                 }
-                runLocked(session);
+                runQueuedCommands(session);
                 dispatcher.serveBlockedClients();
             }
         } catch (CommandException e) {
-            runsAgain = Route.isRetrySignal(e);
+            willBeRetried = Route.isRetrySignal(e);
             throw e;
         } catch (OffloadException e) {
-            runsAgain = true;
+            willBeRetried = true;
             throw e;
         } finally {
             queuedRequests.clearAndShrinkIfLarge();
-            isRunning = false;
+            isExecRunning = false;
             access.setHoldsAllLocks(false);
             heldSlots.release();
-            if (!runsAgain) {
+            if (!willBeRetried) {
                 sessionWatches.discardTransaction(session);
             }
         }
@@ -188,13 +189,13 @@ final class TransactionDispatcher {
 
     /// Restarts a slow transaction on a worker thread or, if it needs its connection, hands the event loop off.
     private void moveOffEventLoop(Transaction transaction) {
-        if (!transaction.isBoundToConnection()) {
+        if (!transaction.needsClientConnection()) {
             throw OffloadException.INSTANCE;
         }
-        if (handoff.isStandby()) {
+        if (loopHandoff.isStandby()) {
             throw Route.RETRY_LATER;
         }
-        handoff.handOffIfPossible();
+        loopHandoff.handOffIfPossible();
     }
 
     /// Takes the locks of all queued and watched keys, or all locks if a command uses other keys as well.
@@ -202,18 +203,18 @@ final class TransactionDispatcher {
         heldSlots.beginSlotSet();
         boolean needsAllSlots = false;
         boolean mayReplicate = false;
-        @Nullable Command write = null;
+        @Nullable Command lastWriteCommand = null;
         int slot = Frame.NO_SLOT;
         for (int i = 0; i < queuedRequests.count(); i++) {
             var command = dispatcher.commandOf(session, queuedRequests, i);
-            write = command.isWrite ? command : write;
+            lastWriteCommand = command.isWrite ? command : lastWriteCommand;
             mayReplicate |= command.has(Flag.MAY_REPLICATE) && command.mayWrite(beginQueuedCall(session, command, i));
             needsAllSlots |= command.usesUndeclaredKeys || command.group() == Group.SCRIPTING;
             if (command.hasKeys()) {
                 var queuedCall = beginQueuedCall(session, command, i);
-                int first = router.addSlotsAndRoute(session, command, queuedCall);
+                int firstSlot = router.addSlotsAndRoute(session, command, queuedCall);
                 router.requireKeysNotFrozen(queuedCall);
-                slot = first == Frame.NO_SLOT ? slot : first;
+                slot = firstSlot == Frame.NO_SLOT ? slot : firstSlot;
             } else {
                 needsAllSlots |= command.isWrite || command.isRead;
             }
@@ -226,34 +227,34 @@ final class TransactionDispatcher {
             sessionWatches.addWatchedSlots(transaction.watchingTransaction());
             heldSlots.lockAddedSlots();
         }
-        if (mayReplicate && state.hasRestriction(ServingState.ANY_WRITE_PAUSE)) {
+        if (mayReplicate && servingState.hasRestriction(ServingState.ANY_WRITE_PAUSE)) {
             // As for a write: the thread that stops writes takes and releases each lock afterwards.
             throw Route.RETRY_LATER;
         }
-        if (write != null) {
-            router.requireStillMaster(slot, write, session);
+        if (lastWriteCommand != null) {
+            router.requireStillMaster(slot, lastWriteCommand, session);
         }
         if (slot != Frame.NO_SLOT && router.maySlotHaveMoved(slot)) {
-            requireKeysOnThisNode(session, write);
+            requireKeysOnThisNode(session, lastWriteCommand);
         }
     }
 
     /// Routes a transaction like a single command, using the keys of all its commands: while a slot is moving, the
     /// transaction runs on the node that has all its keys.
     ///
-    /// @param write one of the transaction's write commands; null if it has none
-    private void requireKeysOnThisNode(Session session, @Nullable Command write) {
+    /// @param lastWriteCommand one of the transaction's write commands; null if it has none
+    private void requireKeysOnThisNode(Session session, @Nullable Command lastWriteCommand) {
         movingKeys.reset();
-        @Nullable Command last = write;
+        @Nullable Command routingCommand = lastWriteCommand;
         for (int i = 0; i < queuedRequests.count(); i++) {
             var command = dispatcher.commandOf(session, queuedRequests, i);
             if (command.usesKeys()) {
-                movingKeys.add(beginQueuedCall(session, command, i));
-                last = last == null ? command : last;
+                movingKeys.addKeysOf(beginQueuedCall(session, command, i));
+                routingCommand = routingCommand == null ? command : routingCommand;
             }
         }
-        if (last != null && movingKeys.slot() != Frame.NO_SLOT) {
-            router.requireKeysOnThisNode(movingKeys, last, session);
+        if (routingCommand != null && movingKeys.slot() != Frame.NO_SLOT) {
+            router.requireKeysOnThisNode(movingKeys, routingCommand, session);
         }
     }
 
@@ -261,70 +262,72 @@ final class TransactionDispatcher {
     /// values before the first command runs, because a transaction cannot restart on another thread once it has
     /// changed something. A script always counts as too much: it may run for any length of time, and holds all
     /// slots meanwhile.
-    private boolean isTooSlowForLoop(Session session, int bytes, long nowMs) {
+    private boolean isTooSlowForLoop(Session session, int queuedBytes, long nowMs) {
         access.beginCommand(session.db(), nowMs);
-        long steps = bytes / BYTES_PER_STEP;
-        for (int i = 0; i < queuedRequests.count() && steps <= Call.EVENT_LOOP_WORK_MAX; i++) {
+        long workSteps = queuedBytes / BYTES_PER_WORK_STEP;
+        for (int i = 0; i < queuedRequests.count() && workSteps <= Call.EVENT_LOOP_WORK_STEPS_MAX; i++) {
             var command = dispatcher.commandOf(session, queuedRequests, i);
             if (command.group() == Group.SCRIPTING) {
                 return true;
             }
             var queuedCall = beginQueuedCall(session, command, i);
-            steps += STEPS_PER_ARGUMENT * queuedCall.count() + estimateSteps(command, queuedCall);
-            steps += notifications.patternMatchingCost(queuedCall);
+            workSteps += WORK_STEPS_PER_ARGUMENT * queuedCall.count() + estimateWorkSteps(command, queuedCall);
+            workSteps += notifications.patternMatchingCost(queuedCall);
         }
-        return steps > Call.EVENT_LOOP_WORK_MAX;
+        return workSteps > Call.EVENT_LOOP_WORK_STEPS_MAX;
     }
 
     /// Estimates the work of a command, in steps. A command without the flag FAST counts as if it read all
     /// elements of its keys, because the real number is not known yet.
-    private long estimateSteps(Command command, Call queuedCall) {
+    private long estimateWorkSteps(Command command, Call queuedCall) {
         if (!command.hasKeys()) {
             boolean readsAllKeys = command.isRead && !command.has(Flag.FAST);
             return readsAllKeys
-                    ? STEPS_PER_KEY
-                            * elementsVisited(command, queuedCall, access.keys().count())
+                    ? WORK_STEPS_PER_KEY
+                            * estimateVisitedElements(
+                                    command, queuedCall, access.keys().count())
                     : 0;
         }
-        long steps = 0;
+        long workSteps = 0;
         command.findKeys(queuedCall, keyPositions);
-        for (int i = 0; i < keyPositions.count() && steps <= Call.EVENT_LOOP_WORK_MAX; i++) {
+        for (int i = 0; i < keyPositions.count() && workSteps <= Call.EVENT_LOOP_WORK_STEPS_MAX; i++) {
             var key = queuedCall.at(keyPositions.positionOf(i));
             if (!command.has(Flag.FAST) || access.keys().type(key) == Type.STRING) {
-                steps += access.keys().estimateReadWork(key);
-            } else if (command.syntax().takesCount()) {
-                steps += STEPS_PER_ARGUMENT
-                        * elementsVisited(command, queuedCall, access.keys().estimateReadWork(key));
+                workSteps += access.keys().estimateReadWork(key);
+            } else if (command.syntax().hasCountArgument()) {
+                workSteps += WORK_STEPS_PER_ARGUMENT
+                        * estimateVisitedElements(
+                                command, queuedCall, access.keys().estimateReadWork(key));
             }
         }
-        return steps
+        return workSteps
                 + stepsForNegativeCount(command, queuedCall)
-                + zeroFilledBytesMax(command, queuedCall) / BYTES_PER_STEP;
+                + zeroFilledBytesMax(command, queuedCall) / BYTES_PER_WORK_STEP;
     }
 
-    /// How many of `elements` elements a command looks at. It is limited by the command's count: the argument after
-    /// COUNT, or the last argument of a command like LPOP.
-    private static long elementsVisited(Command command, Call queuedCall, long elements) {
-        if (!command.syntax().takesCount()) {
-            return elements;
+    /// How many of `totalElementCount` elements a command looks at. It is limited by the command's count: the
+    /// argument after COUNT, or the last argument of a command like LPOP.
+    private static long estimateVisitedElements(Command command, Call queuedCall, long totalElementCount) {
+        if (!command.syntax().hasCountArgument()) {
+            return totalElementCount;
         }
-        int last = queuedCall.count() - 1;
-        boolean endsWithCount = command.syntax().endsWithCount();
+        int lastIndex = queuedCall.count() - 1;
+        boolean endsWithCount = command.syntax().endsWithOptionalCount();
         long count = command.has(Flag.FAST) ? 1 : DEFAULT_SCAN_COUNT;
-        for (int i = 2; i <= last; i++) {
+        for (int i = 2; i <= lastIndex; i++) {
             var argument = queuedCall.at(i);
-            if (((i == last && endsWithCount) || queuedCall.at(i - 1).is("COUNT")) && argument.isLong()) {
+            if (((i == lastIndex && endsWithCount) || queuedCall.at(i - 1).is("COUNT")) && argument.isLong()) {
                 count = Math.max(count, argument.toLong());
             }
         }
-        return Math.min(count, elements);
+        return Math.min(count, totalElementCount);
     }
 
     /// The work for the elements that a command like SRANDMEMBER returns because of a negative count.
     private static long stepsForNegativeCount(Command command, Call queuedCall) {
-        boolean mayRepeat = command.isRead && command.syntax().takesCount() && queuedCall.count() > 2;
+        boolean mayRepeat = command.isRead && command.syntax().hasCountArgument() && queuedCall.count() > 2;
         return mayRepeat && queuedCall.at(2).isLong()
-                ? STEPS_PER_ARGUMENT * Math.clamp(-queuedCall.at(2).toLong(), 0, Integer.MAX_VALUE)
+                ? WORK_STEPS_PER_ARGUMENT * Math.clamp(-queuedCall.at(2).toLong(), 0, Integer.MAX_VALUE)
                 : 0;
     }
 
@@ -340,75 +343,76 @@ final class TransactionDispatcher {
             boolean isFieldIndex = argument.length() > 1 && argument.at(0) == '#'; // of BITFIELD
             var number = isFieldIndex ? new Slice().point(argument.address() + 1, argument.length() - 1) : argument;
             if (number.isLong()) {
-                long given = Math.clamp(number.toLong(), 0, Integer.MAX_VALUE * (long) Byte.SIZE);
-                offset = Math.max(offset, isFieldIndex ? given * Long.SIZE : given);
+                long requestedOffset = Math.clamp(number.toLong(), 0, Integer.MAX_VALUE * (long) Byte.SIZE);
+                offset = Math.max(offset, isFieldIndex ? requestedOffset * Long.SIZE : requestedOffset);
             }
         }
         return isBitmapCommand ? offset / Byte.SIZE : offset;
     }
 
-    private Call beginQueuedCall(Session session, Command command, int request) {
-        var current = innerCall;
-        if (current == null) {
-            current = dispatcher.newCall(session, command);
-            innerCall = current;
+    private Call beginQueuedCall(Session session, Command command, int requestIndex) {
+        var commandCall = reusableCommandCall;
+        if (commandCall == null) {
+            commandCall = dispatcher.newCall(session, command);
+            reusableCommandCall = commandCall;
         }
-        current.resetForRequest(session, command, queuedRequests, request);
-        return current;
+        commandCall.resetForRequest(session, command, queuedRequests, requestIndex);
+        return commandCall;
     }
 
-    private void runLocked(Session session) {
-        int replyStart = session.reply().size();
-        int refusals = session.replyLimit().limitDisconnectionCount();
+    private void runQueuedCommands(Session session) {
+        int replyStartIndex = session.reply().size();
+        int disconnectionCountAtStart = session.replyLimit().limitDisconnectionCount();
         session.reply().array(queuedRequests.count());
         dispatcher.beginTransactionOrScript();
-        long entered = timer.enterNested();
-        long beganNs = timer.measurementStartNs();
+        long outerStartNs = commandTimer.beginNestedCommands();
+        long beganNs = commandTimer.measurementStartNs();
         try {
             for (int i = 0; i < queuedRequests.count(); i++) {
-                long elapsedNs = timer.measurementStartNs() - beganNs;
+                long elapsedNs = commandTimer.measurementStartNs() - beganNs;
                 if (elapsedNs > LoopLimits.TRANSACTION_NS_MAX) {
-                    handoff.handOffIfPossible();
+                    loopHandoff.handOffIfPossible();
                 }
                 runQueuedCommand(session, i, elapsedNs);
-                if (session.replyLimit().limitDisconnectionCount() != refusals) {
-                    session.reply().truncate(replyStart); // the client is closed, but all its commands must run
+                if (session.replyLimit().limitDisconnectionCount() != disconnectionCountAtStart) {
+                    session.reply().truncate(replyStartIndex); // the client is closed, but all its commands must run
                 }
             }
-            if (session.replyLimit().limitDisconnectionCount() != refusals && session.isOffloaded()) {
+            if (session.replyLimit().limitDisconnectionCount() != disconnectionCountAtStart && session.isOffloaded()) {
                 session.delegation()
                         .clientSession()
                         .connection()
                         .close(); // it is still open if only the process had no room
             }
         } finally {
-            timer.leaveNested(entered, innerCall);
-            long position = journaller.endTransaction();
-            if (position > 0) {
-                session.replyDependencies().noteLastWritePosition(position);
+            commandTimer.endNestedCommands(outerStartNs, reusableCommandCall);
+            long journalPosition = journaller.endTransaction();
+            if (journalPosition > 0) {
+                session.replyDependencies().noteLastWritePosition(journalPosition);
             }
         }
     }
 
     private void runQueuedCommand(Session session, int index, long elapsedNs) {
         var command = dispatcher.commandOf(session, queuedRequests, index);
-        timer.beforeCommand(command, innerCall);
-        var current = beginQueuedCall(session, command, index);
-        int replyStart = session.reply().size();
-        boolean failed = false;
+        commandTimer.beforeCommand(command, reusableCommandCall);
+        var commandCall = beginQueuedCall(session, command, index);
+        int replyStartIndex = session.reply().size();
+        boolean hasFailed = false;
         try {
-            var forbidden = Admission.checkPermissions(current, Authorization.Context.EXEC);
-            if (forbidden != null) {
-                throw forbidden;
+            var permissionError = Admission.checkPermissions(commandCall, Authorization.Context.EXEC);
+            if (permissionError != null) {
+                throw permissionError;
             }
             if (elapsedNs > CLUSTER_CHANGES_NS_MAX && command.has(Flag.CHANGES_CLUSTER)) {
                 throw CommandException.error("skipped, because the transaction has waited too long for other nodes");
             }
-            dispatcher.runQueuedCommand(session, command, current, queuedRequests, index);
+            dispatcher.runQueuedCommand(session, command, commandCall, queuedRequests, index);
         } catch (CommandException e) {
-            failed = dispatcher.replyWithError(session, command, replyStart, e);
+            hasFailed = dispatcher.replyWithError(session, command, replyStartIndex, e);
         }
-        long bytes = queuedRequests.endAddress(index) - queuedRequests.startAddress(index);
-        timer.afterCommand(command, current, bytes, session.reply().size() - replyStart, failed);
+        long requestBytes = queuedRequests.endAddress(index) - queuedRequests.startAddress(index);
+        commandTimer.afterCommand(
+                command, commandCall, requestBytes, session.reply().size() - replyStartIndex, hasFailed);
     }
 }

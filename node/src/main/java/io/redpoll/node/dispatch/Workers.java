@@ -42,7 +42,7 @@ final class Workers implements Offloader, AutoCloseable {
 
     private static final long DELIVERY_POLL_NS = 1_000_000;
 
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
     private final AtomicLong undeliveredReplyBytes = new AtomicLong();
     private final ThreadLocal<OffloadedSession> offloadedSessions;
     private final BlockingQueue<Runnable> queuedTasks = new LinkedBlockingQueue<>();
@@ -59,34 +59,35 @@ final class Workers implements Offloader, AutoCloseable {
             Thread.ofPlatform().name("waker").daemon().factory());
 
     private final AtomicBoolean isWakerScheduled = new AtomicBoolean();
-    private final KeyWaits waits;
+    private final KeyWaits keyWaits;
 
     /// @param dispatcherFactory creates the dispatcher of a thread
-    Workers(KeyWaits waits, LongCommands longCommands, Supplier<Dispatcher> dispatcherFactory) {
-        this.waits = waits;
-        this.longCommands = longCommands;
+    Workers(KeyWaits keyWaits, LongCommands longRunningCommands, Supplier<Dispatcher> dispatcherFactory) {
+        this.keyWaits = keyWaits;
+        this.longRunningCommands = longRunningCommands;
         this.offloadedSessions = ThreadLocal.withInitial(() -> new OffloadedSession(dispatcherFactory.get()));
-        longCommands.setOverdueListener(this::replyBusyIfAllWorkersOverdue);
+        longRunningCommands.setOverdueListener(this::replyBusyIfAllWorkersOverdue);
     }
 
     @Override
-    public void offload(Call call, ClientLoop from) {
+    public void offload(Call call, ClientLoop clientLoop) {
         var session = call.session();
         var client = OffloadedSession.Client.of(session);
-        int arguments = call.count();
-        var request = call.takeRequest();
+        int argumentCount = call.count();
+        var request = call.retainOrCopyRequest();
         var control = call.control();
-        Runnable atEnd = session.isInMulti() ? () -> control.discardTransaction(session) : () -> {};
-        int keptBytes = Objects.requireNonNullElse(request.unwrap(), request).capacity(); // a slice keeps its buffer
-        var pending = new PendingCommand(session, from, keptBytes, atEnd);
-        session.beginWait(pending);
-        workerExecutor.execute(new Task(call.command(), client, request, arguments, pending));
+        Runnable beforeResume = session.isInMulti() ? () -> control.discardTransaction(session) : () -> {};
+        int retainedBytes =
+                Objects.requireNonNullElse(request.unwrap(), request).capacity(); // a slice keeps its buffer
+        var pendingCommand = new PendingCommand(session, clientLoop, retainedBytes, beforeResume);
+        session.beginWait(pendingCommand);
+        workerExecutor.execute(new Task(call.command(), client, request, argumentCount, pendingCommand));
         replyBusyIfAllWorkersOverdue();
     }
 
     @Override
     public void serveBlockedClients(KeyWaits.Queue queue) {
-        queue.needsWorker = true;
+        queue.needsWorkerThread = true;
         if (!isWakerScheduled.getAndSet(true)) {
             blockedClientExecutor.execute(this::serveSlowBlockedClients);
         }
@@ -94,10 +95,10 @@ final class Workers implements Offloader, AutoCloseable {
 
     private void serveSlowBlockedClients() {
         isWakerScheduled.set(false);
-        for (var queue : waits.queuesOfDb(-1)) {
-            if (queue.needsWorker) {
-                queue.needsWorker = false;
-                var longCommand = longCommands.begin(false);
+        for (var queue : keyWaits.queuesOfDb(-1)) {
+            if (queue.needsWorkerThread) {
+                queue.needsWorkerThread = false;
+                var longCommand = longRunningCommands.registerRunningCommand(false);
                 try {
                     offloadedSessions.get().serveBlockedClients(queue);
                 } finally {
@@ -109,22 +110,23 @@ final class Workers implements Offloader, AutoCloseable {
 
     /// Replies BUSY to the queued commands if all worker threads are occupied by scripts that take too long.
     private void replyBusyIfAllWorkersOverdue() {
-        if (longCommands.overdueCount() >= THREAD_COUNT) {
-            var refused = new ArrayList<Runnable>();
-            queuedTasks.drainTo(refused);
-            refused.forEach(task -> ((Task) task).failWithBusyError());
+        if (longRunningCommands.overdueCount() >= THREAD_COUNT) {
+            var rejectedTasks = new ArrayList<Runnable>();
+            queuedTasks.drainTo(rejectedTasks);
+            rejectedTasks.forEach(task -> ((Task) task).failWithBusyError());
         }
     }
 
     /// Called when a client has left. Its command still runs, unless too many such commands wait.
-    private void limitAbandonedTasks() {
-        int count = 0;
-        long bytes = 0;
-        for (var next : queuedTasks) {
-            if (next instanceof Task task && task.pendingCommand.isCancelled) {
-                boolean isTooMuch = ++count > ABANDONED_TASKS_MAX || bytes > ABANDONED_TASK_BYTES_MAX;
-                bytes += task.clientMemoryBytes;
-                if (isTooMuch && queuedTasks.remove(task)) {
+    private void dropExcessAbandonedTasks() {
+        int abandonedCount = 0;
+        long abandonedBytes = 0;
+        for (var queuedTask : queuedTasks) {
+            if (queuedTask instanceof Task task && task.pendingCommand.isCancelled) {
+                boolean isOverLimit =
+                        ++abandonedCount > ABANDONED_TASKS_MAX || abandonedBytes > ABANDONED_TASK_BYTES_MAX;
+                abandonedBytes += task.clientMemoryBytes;
+                if (isOverLimit && queuedTasks.remove(task)) {
                     task.failWithBusyError();
                 }
             }
@@ -134,7 +136,7 @@ final class Workers implements Offloader, AutoCloseable {
     /// A command that runs or waits for a thread.
     private final class Task implements Runnable {
         private final Command command;
-        private final OffloadedSession.Client client;
+        private final OffloadedSession.Client clientState;
         private final ByteBuf request;
         private final int argumentCount;
         private final PendingCommand pendingCommand;
@@ -142,12 +144,12 @@ final class Workers implements Offloader, AutoCloseable {
 
         Task(
                 Command command,
-                OffloadedSession.Client client,
+                OffloadedSession.Client clientState,
                 ByteBuf request,
                 int argumentCount,
                 PendingCommand pendingCommand) {
             this.command = command;
-            this.client = client;
+            this.clientState = clientState;
             this.request = request;
             this.argumentCount = argumentCount;
             this.pendingCommand = pendingCommand;
@@ -157,35 +159,35 @@ final class Workers implements Offloader, AutoCloseable {
         @Override
         public void run() {
             awaitReplyDelivery();
-            var longCommand = longCommands.begin(command.usesUndeclaredKeys);
+            var longCommand = longRunningCommands.registerRunningCommand(command.usesUndeclaredKeys);
             OffloadedSession.Reply reply = null;
             try {
-                var offloaded = offloadedSessions.get();
-                pendingCommand.offloaded = offloaded;
-                reply = offloaded.runCommand(client, pendingCommand, request, argumentCount);
+                var offloadedSession = offloadedSessions.get();
+                pendingCommand.offloadedSession = offloadedSession;
+                reply = offloadedSession.runCommand(clientState, pendingCommand, request, argumentCount);
             } catch (CommandException refused) {
                 pendingCommand.failure = refused;
             } catch (RuntimeException | AssertionError e) {
                 LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", e);
             } finally {
-                pendingCommand.offloaded = null;
+                pendingCommand.offloadedSession = null;
                 longCommand.end();
-                releaseRequestAndReply(reply);
+                releaseRequestAndDeliver(reply);
             }
         }
 
         void failWithBusyError() {
-            var copy = client.transaction();
-            if (copy != null) {
-                copy.release();
+            var transactionCopy = clientState.transaction();
+            if (transactionCopy != null) {
+                transactionCopy.release();
             }
             pendingCommand.failure = command.name.equals("exec")
                     ? CommandException.execAborted(CommandException.BUSY_SCRIPT)
                     : CommandException.BUSY_SCRIPT;
-            releaseRequestAndReply(null);
+            releaseRequestAndDeliver(null);
         }
 
-        private void releaseRequestAndReply(OffloadedSession.@Nullable Reply reply) {
+        private void releaseRequestAndDeliver(OffloadedSession.@Nullable Reply reply) {
             request.release();
             deliverReply(reply, pendingCommand);
         }
@@ -201,13 +203,14 @@ final class Workers implements Offloader, AutoCloseable {
     }
 
     /// @param reply null if the command did not run, or failed because of a bug in the server
-    private void deliverReply(OffloadedSession.@Nullable Reply reply, PendingCommand pending) {
-        int bytes = reply == null || reply.bytes() == null ? 0 : reply.bytes().capacity();
-        undeliveredReplyBytes.addAndGet(bytes);
+    private void deliverReply(OffloadedSession.@Nullable Reply reply, PendingCommand pendingCommand) {
+        int replyBytes =
+                reply == null || reply.bytes() == null ? 0 : reply.bytes().capacity();
+        undeliveredReplyBytes.addAndGet(replyBytes);
         try {
-            pending.session.connection().execute(() -> {
-                undeliveredReplyBytes.addAndGet(-bytes);
-                pending.completeWithReply(reply);
+            pendingCommand.session.connection().execute(() -> {
+                undeliveredReplyBytes.addAndGet(-replyBytes);
+                pendingCommand.completeWithReply(reply);
             });
         } catch (RejectedExecutionException closed) {
             releaseReply(reply); // the node is shutting down
@@ -223,12 +226,12 @@ final class Workers implements Offloader, AutoCloseable {
     /// A session's wait for its command to finish on a worker thread. Used on the session's event loop.
     private final class PendingCommand implements Waiting, CommandOrigin {
         private final Session session;
-        private final ClientLoop loop;
+        private final ClientLoop clientLoop;
         private final int requestBytes;
         private final Runnable beforeResume;
 
         /// The worker's session, which builds the reply; null unless the command is running.
-        private volatile @Nullable OffloadedSession offloaded;
+        private volatile @Nullable OffloadedSession offloadedSession;
 
         /// The error to send if the command produces no reply.
         private CommandException failure = CommandException.INTERNAL_ERROR;
@@ -236,34 +239,34 @@ final class Workers implements Offloader, AutoCloseable {
         private volatile boolean isCancelled;
 
         /// Whether the command has begun to wait for keys. That wait sends the reply.
-        private boolean isBlocked;
+        private boolean isBlockedOnKeys;
 
         /// The error with which the command must end if it blocks; null if there is none.
         private volatile @Nullable CommandException errorIfBlocked;
 
         /// @param beforeResume completes the command before its session continues
-        PendingCommand(Session session, ClientLoop loop, int requestBytes, Runnable beforeResume) {
+        PendingCommand(Session session, ClientLoop clientLoop, int requestBytes, Runnable beforeResume) {
             this.session = session;
-            this.loop = loop;
+            this.clientLoop = clientLoop;
             this.requestBytes = requestBytes;
             this.beforeResume = beforeResume;
         }
 
         @Override
         public long retainedBytes() {
-            var workerSession = offloaded;
-            return requestBytes + (workerSession == null ? 0L : workerSession.replyBytes());
+            var workerSession = offloadedSession;
+            return requestBytes + (workerSession == null ? 0L : workerSession.replyBufferCapacity());
         }
 
         @Override
         public void cancel() {
             isCancelled = true;
-            limitAbandonedTasks();
+            dropExcessAbandonedTasks();
         }
 
         /// A command that is running cannot be ended. If the node's role has changed, it must not block afterwards.
         @Override
-        public boolean unblock(@Nullable CommandException error) {
+        public boolean tryUnblock(@Nullable CommandException error) {
             if (error == CommandException.UNBLOCKED_BY_ROLE_CHANGE) {
                 errorIfBlocked = error;
             }
@@ -271,32 +274,32 @@ final class Workers implements Offloader, AutoCloseable {
         }
 
         @Override
-        public ClientLoop loop() {
-            return loop;
+        public ClientLoop clientLoop() {
+            return clientLoop;
         }
 
         @Override
         public boolean blockClientOn(KeyWait wait) {
-            isBlocked = !isCancelled;
-            if (isBlocked) {
+            isBlockedOnKeys = !isCancelled;
+            if (isBlockedOnKeys) {
                 session.replaceWait(wait);
                 session.connection().resumeRequests(); // which closes it if its input has ended
                 var error = errorIfBlocked;
                 if (error != null) {
-                    wait.unblock(error);
+                    wait.tryUnblock(error);
                 }
             }
-            return isBlocked;
+            return isBlockedOnKeys;
         }
 
         void completeWithReply(OffloadedSession.@Nullable Reply reply) {
-            if (isBlocked
+            if (isBlockedOnKeys
                     && reply != null
-                    && reply.writtenPosition() > session.replyDependencies().lastWritePosition()) {
+                    && reply.lastWritePosition() > session.replyDependencies().lastWritePosition()) {
                 session.replyDependencies()
-                        .noteLastWritePosition(reply.writtenPosition()); // XREADGROUP has created its consumer
+                        .noteLastWritePosition(reply.lastWritePosition()); // XREADGROUP has created its consumer
             }
-            if (isCancelled || isBlocked) {
+            if (isCancelled || isBlockedOnKeys) {
                 releaseReply(reply);
                 return;
             }
@@ -313,12 +316,12 @@ final class Workers implements Offloader, AutoCloseable {
                 }
                 session.selectDb(reply.db());
                 session.options().setReadonly(reply.isReadonly());
-                if (reply.writtenPosition() > 0) {
-                    session.replyDependencies().noteLastWritePosition(reply.writtenPosition());
+                if (reply.lastWritePosition() > 0) {
+                    session.replyDependencies().noteLastWritePosition(reply.lastWritePosition());
                 }
             }
             beforeResume.run();
-            session.wake();
+            session.endWaitAndResume();
         }
     }
 

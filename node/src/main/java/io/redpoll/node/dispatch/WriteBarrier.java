@@ -29,7 +29,7 @@ public final class WriteBarrier {
             return false;
         }
         evictions.awaitRunningEvictions();
-        expirer.awaitSweep();
+        expirer.awaitRunningSweep();
         return true;
     }
 }

@@ -26,7 +26,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException NOT_A_FLOAT = error("value is not a valid float");
     public static final CommandException HASH_VALUE_NOT_AN_INTEGER = error("hash value is not an integer");
     public static final CommandException HASH_VALUE_NOT_A_FLOAT = error("hash value is not a float");
-    public static final CommandException FIELDS_MISSING =
+    public static final CommandException FIELDS_KEYWORD_MISSING =
             error("Mandatory argument FIELDS is missing or not at the right position");
     public static final CommandException NUMFIELDS_TO_EXPIRE_NOT_POSITIVE =
             error("Parameter `numFields` should be greater than 0");
@@ -97,7 +97,8 @@ public final class CommandException extends RuntimeException {
             "An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.");
     public static final CommandException LFU_POLICY_NOT_SELECTED = error(
             "An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.");
-    public static final CommandException SCORES_NOT_DOUBLE = error("One or more scores can't be converted into double");
+    public static final CommandException SORT_SCORE_NOT_A_NUMBER =
+            error("One or more scores can't be converted into double");
     public static final CommandException INVALID_TTL = error("Invalid TTL value, must be >= 0");
     public static final CommandException INVALID_IDLETIME = error("Invalid IDLETIME value, must be >= 0");
     public static final CommandException INVALID_FREQ = error("Invalid FREQ value, must be >= 0 and <= 255");
@@ -155,7 +156,7 @@ public final class CommandException extends RuntimeException {
             error("min-idle-time is not an integer or out of range");
     public static final CommandException NEGATIVE_MIN_IDLE = error("min-idle-time must be a positive integer");
     public static final CommandException MISSING_GROUP_OPTION = error("Missing GROUP option for XREADGROUP");
-    public static final CommandException LAST_ID_IN_XREADGROUP = error(
+    public static final CommandException DOLLAR_ID_IN_XREADGROUP = error(
             "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.");
     public static final CommandException NEW_ID_WITHOUT_XREADGROUP =
             error("The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.");
@@ -241,7 +242,7 @@ public final class CommandException extends RuntimeException {
             new CommandException("NOSCRIPT No matching script. Please use EVAL.");
     public static final CommandException NO_SCRIPT_RUNNING =
             new CommandException("NOTBUSY No scripts in execution right now.");
-    public static final CommandException UNKILLABLE = new CommandException(
+    public static final CommandException SCRIPT_UNKILLABLE = new CommandException(
             "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the"
                     + " script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.");
     public static final CommandException SCRIPT_UNKNOWN_COMMAND = error("Unknown Redis command called from script");
@@ -314,7 +315,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException SLOT_NOT_SERVED = new CommandException("CLUSTERDOWN Hash slot not served");
     public static final CommandException SLOT_OWNER_UNKNOWN =
             new CommandException("CLUSTERDOWN The sentinels have not confirmed who owns a migrating slot");
-    public static final CommandException TRY_AGAIN =
+    public static final CommandException KEYS_MOVING_TRY_AGAIN =
             new CommandException("TRYAGAIN Multiple keys request during rehashing of slot");
     public static final CommandException CLUSTER_DISABLED = error("This instance has cluster support disabled");
 
@@ -340,14 +341,14 @@ public final class CommandException extends RuntimeException {
     ///
     /// @param text the error code and the message in Latin-1: one character for each byte
     public static CommandException ofLatin1(String text) {
-        return ofScript(text, false);
+        return fromScriptError(text, false);
     }
 
     /// The error of a script, whose text may be any bytes.
     ///
     /// @param text the error code and the message in Latin-1: one character for each byte
     /// @param isCounted whether INFO errorstats has counted the error already
-    public static CommandException ofScript(String text, boolean isCounted) {
+    public static CommandException fromScriptError(String text, boolean isCounted) {
         return new CommandException(replaceLineBreaks(text).getBytes(StandardCharsets.ISO_8859_1), isCounted);
     }
 
@@ -363,20 +364,20 @@ public final class CommandException extends RuntimeException {
     }
 
     /// The error code, which is the first word: `ERR`, `WRONGTYPE`…
-    public String code() {
+    public String errorCode() {
         var text = String.valueOf(getMessage());
-        int end = text.indexOf(' ');
-        return end < 0 ? text : text.substring(0, end);
+        int codeEndIndex = text.indexOf(' ');
+        return codeEndIndex < 0 ? text : text.substring(0, codeEndIndex);
     }
 
     /// The message after the error code.
-    public String reason() {
-        return String.valueOf(getMessage()).substring(code().length()).strip();
+    public String messageWithoutCode() {
+        return String.valueOf(getMessage()).substring(errorCode().length()).strip();
     }
 
     /// Translates an error of the store into one for the client.
-    public static CommandException fromStoreException(StoreException refusal) {
-        return switch (refusal) {
+    public static CommandException fromStoreException(StoreException storeException) {
+        return switch (storeException) {
             case WrongTypeException e -> WRONG_TYPE;
             case NotAnIntegerException e -> NOT_AN_INTEGER;
             case OverflowException e -> INCREMENT_OVERFLOW;
@@ -391,33 +392,33 @@ public final class CommandException extends RuntimeException {
 
     /// The call does not have the command's arity.
     ///
-    /// @param name full name, `config|get` for a subcommand
-    public static CommandException wrongNumberOfArguments(String name) {
-        return error("wrong number of arguments for '" + name + "' command");
+    /// @param commandName full name, `config|get` for a subcommand
+    public static CommandException wrongNumberOfArguments(String commandName) {
+        return error("wrong number of arguments for '" + commandName + "' command");
     }
 
     /// The call has the command's arity, but more arguments than this node accepts.
-    public static CommandException tooManyArguments(String name, int argumentsMax) {
-        return error("too many arguments for '" + name + "': " + argumentsMax + " at most");
+    public static CommandException tooManyArguments(String commandName, int argumentsMax) {
+        return error("too many arguments for '" + commandName + "': " + argumentsMax + " at most");
     }
 
     /// A subcommand got options that it does not have.
-    public static CommandException wrongSubcommandOptions(String container, String word) {
-        return error("unknown subcommand or wrong number of arguments for '" + truncate(word, 128) + "'. Try "
-                + Ascii.toUpperCase(container) + " HELP.");
+    public static CommandException wrongSubcommandOptions(String parentCommand, String subcommand) {
+        return error("unknown subcommand or wrong number of arguments for '" + truncate(subcommand, 128) + "'. Try "
+                + Ascii.toUpperCase(parentCommand) + " HELP.");
     }
 
     /// A stream has no such group.
-    public static CommandException noGroup(String key, String group) {
+    public static CommandException noSuchGroup(String key, String group) {
         return new CommandException("NOGROUP No such consumer group '" + group + "' for key name '" + key + "'");
     }
 
     /// There is no such stream, or it has no such group.
-    public static CommandException noKeyOrGroup(String key, String group) {
+    public static CommandException noSuchKeyOrGroup(String key, String group) {
         return new CommandException("NOGROUP No such key '" + key + "' or consumer group '" + group + "'");
     }
 
-    /// Like [#noKeyOrGroup(String, String)], with the text for XREADGROUP.
+    /// Like [#noSuchKeyOrGroup(String, String)], with the text for XREADGROUP.
     public static CommandException noGroupInXreadgroup(String key, String group) {
         return new CommandException(
                 "NOGROUP No such key '" + key + "' or consumer group '" + group + "' in XREADGROUP with GROUP option");
@@ -447,34 +448,35 @@ public final class CommandException extends RuntimeException {
 
     /// As in Redis: the name and the first arguments, cut at 128 characters (server.c, processCommand).
     public static CommandException unknownCommand(Arguments call) {
-        var begin = new StringBuilder();
-        for (int i = 1; i < call.count() && begin.length() < 128; i++) {
-            begin.append('\'')
-                    .append(truncate(call.at(i).prefixAsText(4 * 128), 128 - begin.length()))
+        var argumentsPreview = new StringBuilder();
+        for (int i = 1; i < call.count() && argumentsPreview.length() < 128; i++) {
+            argumentsPreview
+                    .append('\'')
+                    .append(truncate(call.at(i).prefixAsText(4 * 128), 128 - argumentsPreview.length()))
                     .append("' ");
         }
         return error("unknown command '" + truncate(call.at(0).prefixAsText(4 * 128), 128)
-                + "', with args beginning with: " + begin);
+                + "', with args beginning with: " + argumentsPreview);
     }
 
     /// The container has no subcommand of that name.
     ///
-    /// @param container its name in lower case
-    public static CommandException unknownSubcommand(String container, String word) {
-        return error(
-                "unknown subcommand '" + truncate(word, 128) + "'. Try " + Ascii.toUpperCase(container) + " HELP.");
+    /// @param parentCommand its name in lower case
+    public static CommandException unknownSubcommand(String parentCommand, String subcommand) {
+        return error("unknown subcommand '" + truncate(subcommand, 128) + "'. Try " + Ascii.toUpperCase(parentCommand)
+                + " HELP.");
     }
 
     /// The subcommand exists, but not with these arguments.
     ///
-    /// @param container its name in lower case
-    public static CommandException subcommandSyntaxError(String container, String word) {
-        return error("unknown subcommand or wrong number of arguments for '" + truncate(word, 128) + "'. Try "
-                + Ascii.toUpperCase(container) + " HELP.");
+    /// @param parentCommand its name in lower case
+    public static CommandException subcommandSyntaxError(String parentCommand, String subcommand) {
+        return error("unknown subcommand or wrong number of arguments for '" + truncate(subcommand, 128) + "'. Try "
+                + Ascii.toUpperCase(parentCommand) + " HELP.");
     }
 
-    public static CommandException invalidExpire(String name) {
-        return error("invalid expire time in '" + name + "' command");
+    public static CommandException invalidExpireTime(String commandName) {
+        return error("invalid expire time in '" + commandName + "' command");
     }
 
     /// The longitude or latitude is out of range.
@@ -489,16 +491,16 @@ public final class CommandException extends RuntimeException {
 
     /// Exactly one of several options is required, but none or more than one was given.
     ///
-    /// @param name the name of the command, as the client sent it
-    public static CommandException exactlyOneOptionRequired(String options, String name) {
-        return error("exactly one of " + options + " can be specified for " + name);
+    /// @param commandName the name of the command, as the client sent it
+    public static CommandException exactlyOneOptionRequired(String options, String commandName) {
+        return error("exactly one of " + options + " can be specified for " + commandName);
     }
 
     /// A subscribed client may not send this command over RESP2.
     ///
-    /// @param name the name of the command
-    public static CommandException notAllowedWhileSubscribed(String name) {
-        return error("Can't execute '" + name
+    /// @param commandName the name of the command
+    public static CommandException notAllowedWhileSubscribed(String commandName) {
+        return error("Can't execute '" + commandName
                 + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
     }
 
@@ -523,8 +525,8 @@ public final class CommandException extends RuntimeException {
         return new CommandException("ASK " + slot + " " + address);
     }
 
-    private static String truncate(String text, int length) {
-        return text.length() <= length ? text : text.substring(0, length);
+    private static String truncate(String text, int lengthMax) {
+        return text.length() <= lengthMax ? text : text.substring(0, lengthMax);
     }
 
     private static String replaceLineBreaks(String text) {

@@ -125,12 +125,12 @@ public final class BitFieldCommands implements Family {
         long reach = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("OVERFLOW") && options.hasMore(1)) {
+            if (options.is("OVERFLOW") && options.hasArgumentsLeft(1)) {
                 parseOverflow(options.value());
                 continue;
             }
-            boolean isWrite = (options.is("SET") || options.is("INCRBY")) && options.hasMore(3);
-            if (!isWrite && !(options.is("GET") && options.hasMore(2))) {
+            boolean isWrite = (options.is("SET") || options.is("INCRBY")) && options.hasArgumentsLeft(3);
+            if (!isWrite && !(options.is("GET") && options.hasArgumentsLeft(2))) {
                 throw SYNTAX;
             }
             int type = parseType(options.value());

@@ -33,7 +33,7 @@ final class BloomArguments {
             if (options.is("NONSCALING")) {
                 isScaling = false;
             } else if (options.is("EXPANSION")) {
-                if (!options.hasMore(1)) {
+                if (!options.hasArgumentsLeft(1)) {
                     throw CommandException.error("no expansion");
                 }
                 expansion = parseExpansion(
@@ -54,10 +54,10 @@ final class BloomArguments {
         boolean isScaling = true;
         boolean mayCreate = true;
         var options = call.optionsFrom(2);
-        while (options.next() && options.hasMore(1)) {
+        while (options.next() && options.hasArgumentsLeft(1)) {
             if (options.is("ITEMS")) {
                 var parameters = new BloomConfig(errorRate, capacity, isScaling ? expansion : 0);
-                return new Insert(parameters, mayCreate, options.index() + 1);
+                return new Insert(parameters, mayCreate, options.argumentIndex() + 1);
             } else if (options.is("ERROR")) {
                 errorRate = parseErrorRate(options.value(), "Bad error rate", "Bad error rate");
             } else if (options.is("CAPACITY")) {

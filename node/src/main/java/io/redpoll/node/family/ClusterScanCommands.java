@@ -82,12 +82,12 @@ public final class ClusterScanCommands implements Family {
         int[] onlySlot = {ANY_SLOT};
         int[] type = {ScanCommands.ANY_TYPE};
         var options = ScanOptions.parseAfterCursor(call, 2, other -> {
-            if (other.is("SLOT") && other.hasMore(1)) {
+            if (other.is("SLOT") && other.hasArgumentsLeft(1)) {
                 if (onlySlot[0] != ANY_SLOT) {
                     throw CommandException.error("SLOT option can only be specified once");
                 }
                 onlySlot[0] = Call.parseSlot(other.value());
-            } else if (other.is("TYPE") && other.hasMore(1)) {
+            } else if (other.is("TYPE") && other.hasArgumentsLeft(1)) {
                 type[0] = ScanCommands.parseTypeFilter(other.value());
             } else {
                 return false;

@@ -135,7 +135,7 @@ public final class CompareCommands implements Family {
                 wantsRanges = true;
             } else if (options.is("WITHMATCHLEN")) {
                 withLengths = true;
-            } else if (options.is("MINMATCHLEN") && options.hasMore(1)) {
+            } else if (options.is("MINMATCHLEN") && options.hasArgumentsLeft(1)) {
                 matchLengthMin = options.nextLong();
             } else {
                 throw SYNTAX;

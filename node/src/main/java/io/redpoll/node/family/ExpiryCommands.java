@@ -73,7 +73,7 @@ public final class ExpiryCommands implements Family {
             } else if (options.is("LT")) {
                 onlyEarlier = true;
             } else {
-                throw CommandException.error("Unsupported option " + options.current());
+                throw CommandException.error("Unsupported option " + options.currentArgument());
             }
         }
         if (onlyWithout && (onlyWith || onlyLater || onlyEarlier)) {

@@ -38,7 +38,7 @@ final class ExpiryParser {
     /// getExpireMillisecondsOrReply).
     static long positiveToUnixMs(Call call, long amount, ExpiryForm form) {
         if (amount <= 0) {
-            throw CommandException.invalidExpire(call.command().name);
+            throw CommandException.invalidExpireTime(call.command().name);
         }
         return toUnixMs(call, amount, form);
     }
@@ -49,9 +49,9 @@ final class ExpiryParser {
     static long toUnixMs(Call call, long amount, ExpiryForm form) {
         try {
             long ms = form.isInSeconds() ? Math.multiplyExact(amount, 1000L) : amount;
-            return form.isRelative() ? Math.addExact(ms, call.clockMs()) : ms;
+            return form.isRelative() ? Math.addExact(ms, call.nowOrWallClockMs()) : ms;
         } catch (ArithmeticException e) {
-            throw CommandException.invalidExpire(call.command().name);
+            throw CommandException.invalidExpireTime(call.command().name);
         }
     }
 }

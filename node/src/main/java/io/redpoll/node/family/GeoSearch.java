@@ -241,7 +241,7 @@ final class GeoSearch {
 
     /// Reads COUNT; returns how many arguments it has, or 0 if it is another option.
     private int parseCountOption(Options options) {
-        if (!options.is("COUNT") || !options.hasMore(1)) {
+        if (!options.is("COUNT") || !options.hasArgumentsLeft(1)) {
             return 0;
         }
         resultCountMax = options.nextLong();
@@ -258,7 +258,7 @@ final class GeoSearch {
             return counted;
         }
         boolean distances = options.is("STOREDIST");
-        if (!form.mayStore() || !options.hasMore(1) || !(distances || options.is("STORE"))) {
+        if (!form.mayStore() || !options.hasArgumentsLeft(1) || !(distances || options.is("STORE"))) {
             throw SYNTAX;
         }
         destinationKey = call.at(index + 1);
@@ -276,23 +276,26 @@ final class GeoSearch {
         if (options.is("STOREDIST") && form == Form.SEARCH_STORE) {
             storesDistances = true;
             return 0;
-        } else if (options.is("FROMMEMBER") && options.hasMore(1) && !isPolygon && !(hasCenter && isCenterFromLonLat)) {
+        } else if (options.is("FROMMEMBER")
+                && options.hasArgumentsLeft(1)
+                && !isPolygon
+                && !(hasCenter && isCenterFromLonLat)) {
             setCenterFromMember(call.at(index + 1));
             return 1;
         } else if (options.is("FROMLONLAT")
-                && options.hasMore(2)
+                && options.hasArgumentsLeft(2)
                 && !isPolygon
                 && !(hasCenter && !isCenterFromLonLat)) {
             parseCenterCoordinates(index + 1);
             isCenterFromLonLat = true;
             return 2;
-        } else if (options.is("BYRADIUS") && options.hasMore(2) && !isPolygon && !isBox) {
+        } else if (options.is("BYRADIUS") && options.hasArgumentsLeft(2) && !isPolygon && !isBox) {
             parseRadius(index + 1);
             return 2;
-        } else if (options.is("BYBOX") && options.hasMore(3) && !isPolygon && !(hasArea && !isBox)) {
+        } else if (options.is("BYBOX") && options.hasArgumentsLeft(3) && !isPolygon && !(hasArea && !isBox)) {
             parseBox(index + 1);
             return 3;
-        } else if (options.is("BYPOLYGON") && options.hasMore(2) && !hasArea && !hasCenter) {
+        } else if (options.is("BYPOLYGON") && options.hasArgumentsLeft(2) && !hasArea && !hasCenter) {
             return parsePolygon(index + 1);
         }
         throw SYNTAX;

@@ -308,7 +308,7 @@ public final class HashExpiryCommands implements Family {
     /// @throws CommandException if these are missing, or the number does not match the arguments
     static int parseFirstFieldIndex(Call call, int index, CommandException errorIfNotPositive) {
         if (index >= call.count() || !call.at(index).is("FIELDS")) {
-            throw CommandException.FIELDS_MISSING;
+            throw CommandException.FIELDS_KEYWORD_MISSING;
         }
         if (index + 1 == call.count()) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
@@ -326,7 +326,7 @@ public final class HashExpiryCommands implements Family {
     /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
     static long parseExpiryMs(Call call, Options options) {
         var form = ExpiryForm.fromCurrentOption(options);
-        if (!options.hasMore(1)) {
+        if (!options.hasArgumentsLeft(1)) {
             throw CommandException.MISSING_EXPIRE;
         }
         return toFieldExpiryMs(call, options.nextLong(), form);
@@ -339,7 +339,7 @@ public final class HashExpiryCommands implements Family {
         }
         long at = ExpiryParser.toUnixMs(call, amount, form);
         if (at > Hashes.FIELD_EXPIRY_MS_MAX && !call.cannotBeRefused()) {
-            throw CommandException.invalidExpire(call.command().name);
+            throw CommandException.invalidExpireTime(call.command().name);
         }
         return Math.min(at, Hashes.FIELD_EXPIRY_MS_MAX); // Valkey allows later times than Redis
     }

@@ -43,21 +43,21 @@ final class HsetexArguments {
                 keepsExpiry = options.is("KEEPTTL");
                 expiresAtMs = keepsExpiry ? expiresAtMs : HashExpiryCommands.parseExpiryMs(call, options);
             } else {
-                throw CommandException.error("unknown argument: " + options.current());
+                throw CommandException.error("unknown argument: " + options.currentArgument());
             }
         }
         firstFieldIndex = parseFirstFieldIndex(call, options);
     }
 
     private static int parseFirstFieldIndex(Call call, Options fields) {
-        if (!fields.hasMore(3)) {
+        if (!fields.hasArgumentsLeft(3)) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
         var count = fields.value();
         if (!count.isLong() || count.toLong() < 1 || count.toLong() > Integer.MAX_VALUE) {
             throw CommandException.NUMFIELDS_TO_SET_NOT_POSITIVE;
         }
-        int first = fields.index() + 1;
+        int first = fields.argumentIndex() + 1;
         if (call.count() - first != 2 * count.toLong()) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }

@@ -157,7 +157,7 @@ public final class KeyCommands implements Family {
         while (options.next()) {
             if (options.is("REPLACE")) {
                 replace = true;
-            } else if (options.is("DB") && options.hasMore(1)) {
+            } else if (options.is("DB") && options.hasArgumentsLeft(1)) {
                 database = parseDatabaseIndex(call, options.value());
             } else {
                 throw SYNTAX;
@@ -196,7 +196,7 @@ public final class KeyCommands implements Family {
         if (number < 0 || number >= databaseCount.getAsInt()) {
             throw CommandException.DB_INDEX_OUT_OF_RANGE;
         }
-        call.useDatabase((int) number);
+        call.requireRoomForDatabase((int) number);
         return (int) number;
     }
 

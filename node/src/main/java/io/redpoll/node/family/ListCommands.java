@@ -498,7 +498,7 @@ public final class ListCommands implements Family {
             boolean atHead = parseIsLeft(call.at(where));
             long count = 0;
             for (var options = call.optionsFrom(where + 1); options.next(); ) {
-                if (!options.is("COUNT") || count != 0 || !options.hasMore(1)) {
+                if (!options.is("COUNT") || count != 0 || !options.hasArgumentsLeft(1)) {
                     throw SYNTAX;
                 }
                 var value = options.value();

@@ -35,7 +35,7 @@ public final class ScanCommands implements Family {
     void scan(Call call) {
         int[] type = {ANY_TYPE};
         var options = ScanOptions.parse(call, 1, other -> {
-            boolean isType = other.is("TYPE") && other.hasMore(1);
+            boolean isType = other.is("TYPE") && other.hasArgumentsLeft(1);
             if (isType) {
                 type[0] = parseTypeFilter(other.value());
             }

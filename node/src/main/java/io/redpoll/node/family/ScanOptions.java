@@ -42,9 +42,9 @@ record ScanOptions(long cursor, @Nullable NamePattern pattern, int count) {
         int count = DEFAULT_COUNT;
         var options = call.optionsFrom(index);
         while (options.next()) {
-            if (options.is("MATCH") && options.hasMore(1)) {
+            if (options.is("MATCH") && options.hasArgumentsLeft(1)) {
                 pattern = new NamePattern(call, options.value(), false);
-            } else if (options.is("COUNT") && options.hasMore(1)) {
+            } else if (options.is("COUNT") && options.hasArgumentsLeft(1)) {
                 long number = options.nextLong();
                 if (number < 1) {
                     throw SYNTAX;

@@ -81,7 +81,7 @@ public final class SetAlgebraCommands implements Family {
         long limit = 0;
         var options = call.optionsFrom(2 + keys);
         while (options.next()) {
-            if (!options.is("LIMIT") || !options.hasMore(1)) {
+            if (!options.is("LIMIT") || !options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
             var value = options.value();

@@ -161,7 +161,7 @@ public final class SetCommands implements Family {
     /// Replies with 1, or 0 if the source does not have the member.
     void smove(Call call) {
         var source = call.sets();
-        var target = call.otherSets();
+        var target = call.secondSetsView();
         var member = call.at(3);
         boolean found = source.open(call.at(1));
         if (found) {

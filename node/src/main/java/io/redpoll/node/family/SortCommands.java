@@ -163,18 +163,18 @@ public final class SortCommands implements Family {
                 wanted.isDescending = true;
             } else if (options.is("ALPHA")) {
                 wanted.isAlpha = true;
-            } else if (options.is("LIMIT") && options.hasMore(2)) {
+            } else if (options.is("LIMIT") && options.hasArgumentsLeft(2)) {
                 wanted.limitOffset = options.nextLong();
                 wanted.limitCount = options.nextLong();
-            } else if (mayStore && options.is("STORE") && options.hasMore(1)) {
+            } else if (mayStore && options.is("STORE") && options.hasArgumentsLeft(1)) {
                 wanted.destinationKey = options.value();
-            } else if (options.is("BY") && options.hasMore(1)) {
+            } else if (options.is("BY") && options.hasArgumentsLeft(1)) {
                 wanted.byPattern = new SortPattern(options.value());
                 requireSameSlot(call, wanted.byPattern, "BY");
                 if (wanted.byPattern.hasStar()) {
                     requireReadAccessToAllKeys(call, "BY");
                 }
-            } else if (options.is("GET") && options.hasMore(1)) {
+            } else if (options.is("GET") && options.hasArgumentsLeft(1)) {
                 var get = new SortPattern(options.value());
                 requireSameSlot(call, get, "GET");
                 requireReadAccessToAllKeys(call, "GET");
@@ -275,7 +275,7 @@ public final class SortCommands implements Family {
         }
         double score = Doubles.parse(text.address(), text.length());
         if (Double.isNaN(score)) {
-            throw CommandException.SCORES_NOT_DOUBLE;
+            throw CommandException.SORT_SCORE_NOT_A_NUMBER;
         }
         return score;
     }

@@ -66,9 +66,9 @@ public final class SortedSetAlgebraCommands implements Family {
             sources = openSources(call, numkeysIndex + 1, keys, isStored);
             var options = call.optionsFrom(numkeysIndex + keys + 1);
             while (options.next()) {
-                if (operation != Operation.DIFF && options.is("WEIGHTS") && options.hasMore(keys)) {
+                if (operation != Operation.DIFF && options.is("WEIGHTS") && options.hasArgumentsLeft(keys)) {
                     weights = parseWeights(options, keys);
-                } else if (operation != Operation.DIFF && options.is("AGGREGATE") && options.hasMore(1)) {
+                } else if (operation != Operation.DIFF && options.is("AGGREGATE") && options.hasArgumentsLeft(1)) {
                     aggregate = parseAggregate(options);
                 } else if (!isStored && options.is("WITHSCORES")) {
                     withScores = true;
@@ -334,7 +334,7 @@ public final class SortedSetAlgebraCommands implements Family {
         long limit = 0;
         var options = call.optionsFrom(index);
         while (options.next()) {
-            if (!options.is("LIMIT") || !options.hasMore(1)) {
+            if (!options.is("LIMIT") || !options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
             var value = options.value();

@@ -163,7 +163,7 @@ public final class SortedSetPopCommands implements Family {
             long count = -1;
             var options = call.optionsFrom(index);
             while (options.next()) {
-                if (count >= 0 || !options.is("COUNT") || !options.hasMore(1)) {
+                if (count >= 0 || !options.is("COUNT") || !options.hasArgumentsLeft(1)) {
                     throw SYNTAX;
                 }
                 var value = options.value();

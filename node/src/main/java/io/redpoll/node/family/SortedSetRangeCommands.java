@@ -53,7 +53,7 @@ public final class SortedSetRangeCommands implements Family {
             while (options.next()) {
                 if (allowsWithScores && options.is("WITHSCORES")) {
                     wanted.withScores = true;
-                } else if (options.is("LIMIT") && options.hasMore(2)) {
+                } else if (options.is("LIMIT") && options.hasArgumentsLeft(2)) {
                     wanted.offset = options.nextLong();
                     wanted.limit = options.nextLong();
                     wanted.isLimited = true;

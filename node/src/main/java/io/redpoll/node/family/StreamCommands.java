@@ -227,7 +227,7 @@ public final class StreamCommands implements Family {
         long count = -1;
         var options = call.optionsFrom(4);
         while (options.next()) {
-            if (!options.is("COUNT") || !options.hasMore(1)) {
+            if (!options.is("COUNT") || !options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
             count = Math.max(0, options.nextLong());
@@ -382,12 +382,12 @@ public final class StreamCommands implements Family {
         StreamId deleted = null;
         var options = call.optionsFrom(3);
         while (options.next()) {
-            if (options.is("ENTRIESADDED") && options.hasMore(1)) {
+            if (options.is("ENTRIESADDED") && options.hasArgumentsLeft(1)) {
                 added = options.nextLong();
                 if (added < 0) {
                     throw CommandException.NEGATIVE_ENTRIES_ADDED;
                 }
-            } else if (options.is("MAXDELETEDID") && options.hasMore(1)) {
+            } else if (options.is("MAXDELETEDID") && options.hasArgumentsLeft(1)) {
                 deleted = StreamIds.parse(options.value(), 0);
                 if (id.isBefore(deleted)) {
                     throw CommandException.SETID_BELOW_GIVEN_DELETED_ID;

@@ -81,7 +81,7 @@ final class StreamDelivery {
     ///
     /// @param nameBytes the length of key, group and consumer, added up over all streams
     static void reserveForReads(Call call, int streams, long nameBytes) {
-        call.memory().requireRoom(0);
+        call.memory().requireOffHeapRoom(0);
         reserveBytes(
                 call,
                 NAME_COPIES_PER_READ * nameBytes + (long) RECORDS_PER_READ_MAX * BYTES_PER_PENDING_ENTRY * streams);
@@ -97,7 +97,7 @@ final class StreamDelivery {
     ///
     /// @return false if the read must end early
     private boolean tryReserveNextEntry(int delivered) {
-        return delivered == 0 || call.memory().tryReserveMore(bytesPerClaim(), RESERVED_BYTES_MAX);
+        return delivered == 0 || call.memory().tryReserveMoreOffHeap(bytesPerClaim(), RESERVED_BYTES_MAX);
     }
 
     /// The consumer, created if necessary.

@@ -49,7 +49,7 @@ public final class StreamGroupCommands implements Family {
         while (options.next()) {
             if (options.is("MKSTREAM")) {
                 makesStream = true;
-            } else if (options.is("ENTRIESREAD") && options.hasMore(1)) {
+            } else if (options.is("ENTRIESREAD") && options.hasArgumentsLeft(1)) {
                 read = requireValidEntriesRead(options.nextLong());
             } else {
                 throw subcommandSyntaxError(call);
@@ -112,7 +112,7 @@ public final class StreamGroupCommands implements Family {
         long read = StreamGroup.ENTRIES_READ_UNKNOWN;
         var options = call.optionsFrom(5);
         while (options.next()) {
-            if (!options.is("ENTRIESREAD") || !options.hasMore(1)) {
+            if (!options.is("ENTRIESREAD") || !options.hasArgumentsLeft(1)) {
                 throw subcommandSyntaxError(call);
             }
             read = requireValidEntriesRead(options.nextLong());
@@ -143,7 +143,7 @@ public final class StreamGroupCommands implements Family {
         }
         var group = stream.content().findGroup(call.at(3));
         if (group == null) {
-            throw CommandException.noGroup(call.at(2).toString(), call.at(3).toString());
+            throw CommandException.noSuchGroup(call.at(2).toString(), call.at(3).toString());
         }
         return group;
     }

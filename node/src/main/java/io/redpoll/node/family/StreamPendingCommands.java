@@ -94,7 +94,8 @@ public final class StreamPendingCommands implements Family {
     }
 
     private static CommandException noKeyOrGroupError(Call call) {
-        return CommandException.noKeyOrGroup(call.at(1).toString(), call.at(2).toString());
+        return CommandException.noSuchKeyOrGroup(
+                call.at(1).toString(), call.at(2).toString());
     }
 
     private static void replyPendingSummary(RespWriter reply, Streams stream, StreamGroup group) {
@@ -279,19 +280,19 @@ public final class StreamPendingCommands implements Family {
             this.deliveredMs = nowMs;
             var options = call.optionsFrom(end);
             while (options.next()) {
-                var word = options.current();
+                var word = options.currentArgument();
                 if (options.is("FORCE")) {
                     isFromSnapshot = force && retryCount != NO_RETRY_COUNT && call.isFromJournal();
                     force = true;
                 } else if (options.is("JUSTID")) {
                     justId = true;
-                } else if (options.is("IDLE") && options.hasMore(1)) {
+                } else if (options.is("IDLE") && options.hasArgumentsLeft(1)) {
                     deliveredMs = nowMs - parseOptionValue(options.value(), "IDLE option");
-                } else if (options.is("TIME") && options.hasMore(1)) {
+                } else if (options.is("TIME") && options.hasArgumentsLeft(1)) {
                     deliveredMs = parseOptionValue(options.value(), "TIME option");
-                } else if (options.is("RETRYCOUNT") && options.hasMore(1)) {
+                } else if (options.is("RETRYCOUNT") && options.hasArgumentsLeft(1)) {
                     retryCount = Math.max(NO_RETRY_COUNT, parseOptionValue(options.value(), "RETRYCOUNT option"));
-                } else if (options.is("LASTID") && options.hasMore(1)) {
+                } else if (options.is("LASTID") && options.hasArgumentsLeft(1)) {
                     lastId = StreamIds.parse(options.value(), 0);
                 } else {
                     throw CommandException.error("Unrecognized XCLAIM option '" + word + "'");
@@ -339,7 +340,7 @@ public final class StreamPendingCommands implements Family {
         boolean justId = false;
         var options = call.optionsFrom(6);
         while (options.next()) {
-            if (options.is("COUNT") && options.hasMore(1)) {
+            if (options.is("COUNT") && options.hasArgumentsLeft(1)) {
                 var given = options.value();
                 wanted = given.isLong() ? given.toLong() : 0;
                 if (wanted < 1 || wanted > Long.MAX_VALUE / (2 * Long.BYTES)) {

@@ -46,9 +46,9 @@ public final class StreamProducerCommands implements Family {
         int idsMax = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("IDMP-DURATION") && options.hasMore(1)) {
+            if (options.is("IDMP-DURATION") && options.hasArgumentsLeft(1)) {
                 seconds = parseLimit(options, "IDMP-DURATION", seconds, IDMP_DURATION_SECONDS_MAX, "seconds");
-            } else if (options.is("IDMP-MAXSIZE") && options.hasMore(1)) {
+            } else if (options.is("IDMP-MAXSIZE") && options.hasArgumentsLeft(1)) {
                 idsMax = parseLimit(options, "IDMP-MAXSIZE", idsMax, IDMP_IDS_MAX, "entries");
             } else {
                 throw SYNTAX;

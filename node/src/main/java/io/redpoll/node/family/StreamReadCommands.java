@@ -205,23 +205,23 @@ public final class StreamReadCommands implements Family {
         private void parseOptions(Call call) {
             var options = call.optionsFrom(1);
             while (streamCount == 0 && options.next()) {
-                if (options.is("BLOCK") && options.hasMore(1)) {
+                if (options.is("BLOCK") && options.hasArgumentsLeft(1)) {
                     options.value();
-                    timeoutMs = call.timeoutMsAt(options.index());
-                } else if (options.is("COUNT") && options.hasMore(1)) {
+                    timeoutMs = call.timeoutMsAt(options.argumentIndex());
+                } else if (options.is("COUNT") && options.hasArgumentsLeft(1)) {
                     entriesPerStreamMax = Math.max(0, options.nextLong());
-                } else if (options.is("STREAMS") && options.hasMore(1)) {
-                    firstKeyIndex = options.index() + 1;
+                } else if (options.is("STREAMS") && options.hasArgumentsLeft(1)) {
+                    firstKeyIndex = options.argumentIndex() + 1;
                     int rest = call.count() - firstKeyIndex;
                     if (rest % 2 != 0) {
                         throw CommandException.unbalancedStreams(call.command().name, isXreadgroup ? ">" : "$");
                     }
                     streamCount = rest / 2;
-                } else if (options.is("GROUP") && options.hasMore(2)) {
+                } else if (options.is("GROUP") && options.hasArgumentsLeft(2)) {
                     if (!isXreadgroup) {
                         throw CommandException.GROUP_WITHOUT_XREADGROUP;
                     }
-                    groupNameIndex = options.index() + 1;
+                    groupNameIndex = options.argumentIndex() + 1;
                     options.value();
                     options.value();
                 } else if (options.is("NOACK")) {
@@ -229,7 +229,7 @@ public final class StreamReadCommands implements Family {
                         throw CommandException.NOACK_WITHOUT_XREADGROUP;
                     }
                     noAck = true;
-                } else if (options.is("CLAIM") && options.hasMore(1)) {
+                } else if (options.is("CLAIM") && options.hasArgumentsLeft(1)) {
                     if (!isXreadgroup) {
                         throw CommandException.CLAIM_WITHOUT_XREADGROUP;
                     }
@@ -282,7 +282,7 @@ public final class StreamReadCommands implements Family {
             }
             if (id.is("$")) {
                 if (isXreadgroup) {
-                    throw CommandException.LAST_ID_IN_XREADGROUP;
+                    throw CommandException.DOLLAR_ID_IN_XREADGROUP;
                 }
                 return exists ? openedStream.content().lastId() : StreamId.MIN;
             }
@@ -319,7 +319,7 @@ public final class StreamReadCommands implements Family {
                 steps += estimateLookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
                 long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.workStepsPerEntryReply();
-                if (wanted <= Call.EVENT_LOOP_WORK_MAX / entrySteps / streamCount && !hasClaimOption()) {
+                if (wanted <= Call.EVENT_LOOP_WORK_STEPS_MAX / entrySteps / streamCount && !hasClaimOption()) {
                     continue;
                 }
                 var group = stream.content().findGroup(call.at(groupNameIndex));

@@ -110,19 +110,19 @@ public final class StringCommands implements Family {
                 onlyNew = true;
             } else if (options.is("XX") && !onlyNew && comparison == null) {
                 onlyOld = true;
-            } else if (ValueCondition.isConditionKeyword(options.current())
+            } else if (ValueCondition.isConditionKeyword(options.currentArgument())
                     && !onlyNew
                     && !onlyOld
                     && comparison == null) {
-                comparison = ValueCondition.parse(options.current(), SYNTAX);
+                comparison = ValueCondition.parse(options.currentArgument(), SYNTAX);
                 options.value();
-                compared = options.index();
+                compared = options.argumentIndex();
             } else if (options.is("GET")) {
                 get = true;
             } else if (options.is("KEEPTTL") && expiry == 0) {
                 keepsExpiry = true;
             } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !keepsExpiry) {
-                expiry = options.index();
+                expiry = options.argumentIndex();
                 options.value();
             } else {
                 throw SYNTAX;
@@ -270,7 +270,7 @@ public final class StringCommands implements Family {
             if (options.is("PERSIST") && expiry == 0) {
                 persist = true;
             } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !persist) {
-                expiry = options.index();
+                expiry = options.argumentIndex();
                 options.value();
             } else {
                 throw SYNTAX;
@@ -376,7 +376,7 @@ public final class StringCommands implements Family {
             } else if (options.is("KEEPTTL") && expiry == 0) {
                 keepsExpiry = true;
             } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !keepsExpiry) {
-                expiry = options.index();
+                expiry = options.argumentIndex();
                 options.value();
             } else {
                 throw SYNTAX;

@@ -157,7 +157,7 @@ public final class HotKeysCommands implements Family {
             throw CommandException.error("SLOTS parameter cannot be used in non-cluster mode");
         }
         long count = parseLongInRange(options, 1, HashSlot.COUNT, "SLOTS count must be between 1 and 16384");
-        if (!options.hasMore((int) count)) {
+        if (!options.hasArgumentsLeft((int) count)) {
             throw CommandException.error("not enough slot numbers provided");
         }
         var slots = new BitSet(HashSlot.COUNT);

@@ -56,7 +56,7 @@ public final class MemoryCommands implements Family {
         long samples = SAMPLES_DEFAULT;
         var options = call.optionsFrom(3);
         while (options.next()) {
-            if (!options.is("SAMPLES") || !options.hasMore(1)) {
+            if (!options.is("SAMPLES") || !options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
             samples = options.nextLong();

@@ -92,7 +92,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
             migrations.begin(
                     List.of(migrations.createMigration(name, slots, request.getTargetId(), request.getRateMax())));
         } catch (CommandException refused) {
-            reply.setRefusal(refused.reason());
+            reply.setRefusal(refused.messageWithoutCode());
         }
         replies.onNext(reply.build());
         replies.onCompleted();

@@ -191,7 +191,7 @@ final class SlotChanges implements AutoCloseable {
         command.findKeys(request, keyPositions);
         for (int i = 0; i < keyPositions.count() && partlyCopiedValue != null; i++) {
             if (partlyCopiedValue.key().sameAs(request.at(keyPositions.positionOf(i)))
-                    && partlyCopiedValue.trackCommand(command, request)) {
+                    && partlyCopiedValue.adjustForWriteAndShouldForward(command, request)) {
                 return true;
             }
         }

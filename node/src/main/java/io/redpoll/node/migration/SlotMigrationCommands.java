@@ -192,7 +192,7 @@ public final class SlotMigrationCommands implements Family {
             return false;
         }
         try {
-            PendingOutcome.await(call, () -> outcome);
+            PendingOutcome.startAndReplyWhenDone(call, () -> outcome);
             return true;
         } catch (CommandException tooMuchWork) {
             return false;

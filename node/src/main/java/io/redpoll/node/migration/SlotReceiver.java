@@ -259,7 +259,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 hasReceivedClusterMap = true;
                 applyClusterMap.accept(data.getMap());
                 try {
-                    client = internalClients.open().withoutExpiry();
+                    client = internalClients.open().disableExpiry();
                 } catch (TooManyClientsException e) {
                     refuseIfFailed(ErrorText.of(e));
                     return;
@@ -356,14 +356,14 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// Deletes keys that remain from an earlier attempt.
         private String deleteOldKeys(InternalClient writer, int slot) {
             var refusal = "";
-            while (refusal.isEmpty() && writer.writeUnlink(DATABASE, slot) > 0) {
+            while (refusal.isEmpty() && writer.bufferUnlinkOfSlotKeys(DATABASE, slot) > 0) {
                 refusal = run(writer);
             }
             return refusal;
         }
 
         private String reserveHeapAndRunCommands(InternalClient writer) {
-            long bytes = writer.parsedBytesMax();
+            long bytes = writer.parsingHeapBytesMax();
             if (!awaitCondition(MEMORY_WAIT_TIMEOUT_NS, () -> parsedCommandsHeap.tryCharge(bytes))) {
                 return NO_MEMORY_ERROR;
             }

@@ -202,14 +202,14 @@ final class SlotSender implements AutoCloseable {
             } finally {
                 unlockSlot(slot, slowCommand);
             }
-            sendBufferedIfFull(copy.isPastOriginalSize() ? noRateLimit : rateLimit);
+            sendBufferedIfFull(copy.hasExceededEstimatedParts() ? noRateLimit : rateLimit);
         }
     }
 
     /// Locks a slot and registers the work as a slow command, because a value may be large. Event loops that need the
     /// slot serve other clients meanwhile.
     private LongCommands.Running lockSlot(int slot) {
-        var slowCommand = longCommands.begin(false);
+        var slowCommand = longCommands.registerRunningCommand(false);
         keyspace.locks().forLongCommands().lock(slot);
         access.beginCommand(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
         return slowCommand;

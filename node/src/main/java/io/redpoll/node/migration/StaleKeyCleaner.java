@@ -92,7 +92,7 @@ public final class StaleKeyCleaner {
                 || servingState.hasRestriction(STATES_BLOCKING_CLEANUP)) {
             return 0;
         }
-        int count = client.writeUnlink(DATABASE, slot);
+        int count = client.bufferUnlinkOfSlotKeys(DATABASE, slot);
         return count > 0 && tryUnlink(client) ? count : 0;
     }
 

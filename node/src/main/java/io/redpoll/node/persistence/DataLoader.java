@@ -166,7 +166,7 @@ public final class DataLoader {
 
                 @Override
                 public int argumentCountToKeep(int count) {
-                    replay.prepareForArguments(count);
+                    replay.freeHeapForManyArguments(count);
                     if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
                         throw new IllegalStateException("clients have left too little heap for a long command");
                     }
@@ -189,7 +189,7 @@ public final class DataLoader {
                 LOG.log(
                         Level.WARNING,
                         "{0} commands of the append-only file failed and were skipped; the first: {1}",
-                        new Object[] {Long.toString(replay.failedCommandCount()), replay.firstFailure()});
+                        new Object[] {Long.toString(replay.failedCommandCount()), replay.firstCommandError()});
                 if (!loaded.epochHistory().epochStarts().isEmpty()) {
                     missingWrites.onWriteSkippedInLoad();
                 }

@@ -81,7 +81,7 @@ public final class DataReloader {
     private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
         requireDiskRoom(currentWriter);
         long lost = journal.end() - offset;
-        boolean lackedFunctions = libraries.hasSourceOnlyLibrary();
+        boolean lackedFunctions = libraries.hasUncompiledLibrary();
         currentWriter.close();
         @Nullable Path saved;
         try {
@@ -101,7 +101,7 @@ public final class DataReloader {
         rolledBackBytes.add(lost);
         rolledBackWritesFile = saved == null ? "" : saved.toString();
         reloadForRollback();
-        if (libraries.hasSourceOnlyLibrary() && !lackedFunctions) {
+        if (libraries.hasUncompiledLibrary() && !lackedFunctions) {
             missingWrites.onWriteSkippedInLoad(); // clients may have held the heap that a library needs
         }
         missingWrites.beforeReplicating();

@@ -59,7 +59,7 @@ public final class DumpCommands implements Family {
     /// cannot represent the value, or if there is no memory for it.
     void dump(Call call) {
         var key = call.at(1);
-        try (var writer = new RdbWriter().withVersion(rdbVersion.get(), call.clockMs());
+        try (var writer = new RdbWriter().withVersion(rdbVersion.get(), call.nowOrWallClockMs());
                 var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
             writer.setBeforeBufferGrows(bytes -> reserveOrThrow(reservation, bytes));
             replyWithPayload(call, key, writer, reservation);
@@ -135,12 +135,12 @@ public final class DumpCommands implements Family {
                 replace = true;
             } else if (options.is("ABSTTL")) {
                 isAbsolute = true;
-            } else if (options.is("IDLETIME") && options.hasMore(1) && frequency < 0) {
+            } else if (options.is("IDLETIME") && options.hasArgumentsLeft(1) && frequency < 0) {
                 idleSeconds = options.nextLong();
                 if (idleSeconds < 0) {
                     throw CommandException.INVALID_IDLETIME;
                 }
-            } else if (options.is("FREQ") && options.hasMore(1) && idleSeconds < 0) {
+            } else if (options.is("FREQ") && options.hasArgumentsLeft(1) && idleSeconds < 0) {
                 long given = options.nextLong();
                 if (given < 0 || given > 255) {
                     throw CommandException.INVALID_FREQ;
@@ -159,7 +159,7 @@ public final class DumpCommands implements Family {
         if (ttl < 0) {
             throw CommandException.INVALID_TTL;
         }
-        long expiresAt = ttl == 0 || isAbsolute ? ttl : ttl + call.clockMs();
+        long expiresAt = ttl == 0 || isAbsolute ? ttl : ttl + call.nowOrWallClockMs();
         requireValidPayload(call, call.at(3));
         storeValue(call, key, call.at(3), expiresAt, ttl != 0 && !isAbsolute);
         if (idleSeconds >= 0) {
@@ -217,7 +217,8 @@ public final class DumpCommands implements Family {
                 .reserveOffHeap(
                         size.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
-        call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.largestStreamEntryStringCount());
+        call.memory()
+                .reserveHeap((long) CommandMemory.OVERHEAD_BYTES_PER_ARGUMENT * size.largestStreamEntryStringCount());
     }
 
     private static void storeValue(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {

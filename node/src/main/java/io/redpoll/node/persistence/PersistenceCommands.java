@@ -67,7 +67,7 @@ public final class PersistenceCommands implements Family {
             throw CommandException.SAVE_IN_PROGRESS;
         }
         var session = call.session();
-        var work = BackgroundWork.admit(0);
+        var work = BackgroundWork.chargeHeapOrRefuse(0);
         session.beginWait(() -> {});
         backgroundExecutor.execute(() -> {
             boolean saved;
@@ -77,7 +77,7 @@ public final class PersistenceCommands implements Family {
                 work.release();
                 throw bug;
             }
-            work.releaseOnReply(
+            work.releaseAndReplyOnClientLoop(
                     session.connection(),
                     () -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
         });

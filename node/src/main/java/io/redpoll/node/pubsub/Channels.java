@@ -64,7 +64,7 @@ public final class Channels {
     private static final int INLINE_EVENT_STEPS_MAX = 200;
 
     /// The most work for a master's message before its next write. It is high, because queued messages can be dropped.
-    private static final long MASTER_MESSAGE_STEPS_MAX = 10 * Call.EVENT_LOOP_WORK_MAX;
+    private static final long MASTER_MESSAGE_STEPS_MAX = 10 * Call.EVENT_LOOP_WORK_STEPS_MAX;
 
     /// A faster message of a master is not counted, because even a socket full of them takes only seconds.
     private static final long SLOW_MESSAGE_THRESHOLD_NS = TimeUnit.MICROSECONDS.toNanos(20);
@@ -231,7 +231,7 @@ public final class Channels {
 
     /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
     long queueWaitCost(long bytes) {
-        return deliveryQueue.wouldBeOverHalfFull(bytes) ? Call.EVENT_LOOP_WORK_MAX + 1 : 0;
+        return deliveryQueue.wouldBeOverHalfFull(bytes) ? Call.EVENT_LOOP_WORK_STEPS_MAX + 1 : 0;
     }
 
     /// See [DeliveryQueue#isBehind()].

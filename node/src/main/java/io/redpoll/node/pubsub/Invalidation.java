@@ -80,12 +80,12 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     @Override
-    public int bytes() {
+    public int encodedBytes() {
         return resp2Header.length + encodedKeys.length;
     }
 
     @Override
-    public Mailbox.SharedBytes sharedBytes() {
+    public Mailbox.SharedBytes sharedHeapCharge() {
         return sharedBytes;
     }
 

@@ -143,7 +143,7 @@ public final class Invalidator {
     }
 
     private static void appendToReply(Invalidation message, Session to) {
-        var bytes = Unpooled.buffer(message.bytes() + 64);
+        var bytes = Unpooled.buffer(message.encodedBytes() + 64);
         message.writeTo(bytes, to);
         var written = new byte[bytes.readableBytes()];
         bytes.readBytes(written);
@@ -203,7 +203,7 @@ public final class Invalidator {
         tracking.prefixes().forEachMatching(key, prefix -> {
             for (var tracker : prefix.sessions()) {
                 var mode = tracker.subscriptions().tracking();
-                if (mode != null && !(mode.isNoLoop() && tracker == writingSession)) {
+                if (mode != null && !(mode.skipsOwnWrites() && tracker == writingSession)) {
                     sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
                 }
             }
@@ -243,7 +243,10 @@ public final class Invalidator {
         for (int i = 0; i < removedReaderIds.count; i++) {
             var tracker = tracking.sessions().find(removedReaderIds.ids[i]);
             var mode = tracker == null ? null : tracker.subscriptions().tracking();
-            if (tracker != null && mode != null && !mode.isBroadcast() && !(mode.isNoLoop() && tracker == writer)) {
+            if (tracker != null
+                    && mode != null
+                    && !mode.isBroadcastMode()
+                    && !(mode.skipsOwnWrites() && tracker == writer)) {
                 sendToClientOrRedirect(tracker, mode, message);
             }
         }
@@ -263,7 +266,7 @@ public final class Invalidator {
     private void broadcastAllKeysInvalid() {
         for (var tracker : tracking.trackingSessions()) {
             var mode = tracker.subscriptions().tracking();
-            if (mode != null && mode.isBroadcast()) {
+            if (mode != null && mode.isBroadcastMode()) {
                 sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
             }
         }
@@ -292,7 +295,7 @@ public final class Invalidator {
         if (mode == null) {
             return;
         }
-        if (!mode.isNoLoop() || !writingSessions.contains(tracker)) {
+        if (!mode.skipsOwnWrites() || !writingSessions.contains(tracker)) {
             sendToClientOrRedirect(tracker, mode, fullMessage);
             return;
         }
@@ -326,13 +329,13 @@ public final class Invalidator {
         } else if (isReplying) {
             holdUntilCommandEnds(message);
         } else if (currentSessionBytes <= KEY_NAMES_BYTES_MAX) {
-            currentSessionBytes += message.bytes() + KEY_NAME_OVERHEAD_BYTES;
+            currentSessionBytes += message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES;
             appendToReply(currentSessionBytes <= KEY_NAMES_BYTES_MAX ? message : Invalidation.ALL_KEYS_ON_OVERFLOW, to);
         }
     }
 
     private void holdForBlockedSession(Invalidation message) {
-        blockedSessionBytes += message.bytes() + KEY_NAME_OVERHEAD_BYTES;
+        blockedSessionBytes += message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES;
         if (blockedSessionBytes <= UNACCOUNTED_BYTES_MAX) {
             blockedSessionMessages.add(message);
         } else {
@@ -342,7 +345,8 @@ public final class Invalidator {
     }
 
     private void holdUntilCommandEnds(Invalidation message) {
-        currentSessionBytes = reserveHeapForKeyNames(currentSessionBytes + message.bytes() + KEY_NAME_OVERHEAD_BYTES);
+        currentSessionBytes =
+                reserveHeapForKeyNames(currentSessionBytes + message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES);
         if (currentSessionBytes <= KEY_NAMES_BYTES_MAX) {
             currentSessionMessages.add(message);
         } else {

@@ -71,7 +71,7 @@ final class Subscriber {
         private static final int BULK_FRAMING_BYTES_MAX = "$2147483647\r\n\r\n".length();
 
         @Override
-        public int bytes() {
+        public int encodedBytes() {
             return message.encodedBytes(kind) + (kind == Kind.PATTERN ? BULK_FRAMING_BYTES_MAX + ownHeapBytes() : 0);
         }
 
@@ -82,7 +82,7 @@ final class Subscriber {
         }
 
         @Override
-        public Mailbox.SharedBytes sharedBytes() {
+        public Mailbox.SharedBytes sharedHeapCharge() {
             return message.sharedBytes();
         }
 

@@ -61,7 +61,7 @@ public final class Tracking {
     /// @throws CommandException if the clients use too much memory and this client uses the most, or if there are
     ///     too many prefixes
     synchronized void enableFor(Session session, KeyTracking mode) {
-        if (prefixCount() + mode.prefixes().size() > PREFIXES_MAX) {
+        if (prefixCount() + mode.keyPrefixes().size() > PREFIXES_MAX) {
             throw tooManyPrefixesError();
         }
         session.chargeHeap(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
@@ -73,7 +73,7 @@ public final class Tracking {
         }
         trackingSessions.add(session);
         session.subscriptions().setTracking(mode);
-        for (var prefix : mode.prefixes()) {
+        for (var prefix : mode.keyPrefixes()) {
             prefixes = prefixes.withSessionAdded(prefix, session);
         }
         hasTrackingClients = true;
@@ -86,7 +86,7 @@ public final class Tracking {
     private static long heapBytes(@Nullable KeyTracking mode) {
         return mode == null
                 ? 0
-                : mode.prefixes().stream()
+                : mode.keyPrefixes().stream()
                         .mapToLong(prefix -> PREFIX_HEAP_BYTES + 2L * prefix.length)
                         .sum();
     }

@@ -125,7 +125,7 @@ public final class TrackingCommands implements Family {
         reply.bulk("redirect");
         reply.integer(redirectIdOf(mode));
         reply.bulk("prefixes");
-        var prefixes = mode == null ? List.<byte[]>of() : mode.prefixes();
+        var prefixes = mode == null ? List.<byte[]>of() : mode.keyPrefixes();
         reply.array(prefixes.size());
         prefixes.forEach(reply::bulk);
     }
@@ -135,7 +135,7 @@ public final class TrackingCommands implements Family {
             return List.of("off");
         }
         var flags = new ArrayList<>(List.of("on"));
-        if (mode.isBroadcast()) {
+        if (mode.isBroadcastMode()) {
             flags.add("bcast");
         }
         if (mode.isOptIn()) {
@@ -147,7 +147,7 @@ public final class TrackingCommands implements Family {
         if (mode.hasCachingFlag()) {
             flags.add(mode.isOptIn() ? "caching-yes" : "caching-no");
         }
-        if (mode.isNoLoop()) {
+        if (mode.skipsOwnWrites()) {
             flags.add("noloop");
         }
         if (mode.isRedirectBroken()) {
@@ -170,7 +170,7 @@ public final class TrackingCommands implements Family {
 
         /// As in Redis, options are parsed and checked before ON or OFF (networking.c, clientCommand).
         void parseOption(Options options, Sessions sessions) {
-            if (options.is("REDIRECT") && options.hasMore(1)) {
+            if (options.is("REDIRECT") && options.hasArgumentsLeft(1)) {
                 if (redirectId != 0) {
                     throw error("A client can only redirect to a single other client");
                 }
@@ -186,7 +186,7 @@ public final class TrackingCommands implements Family {
                 isOptOut = true;
             } else if (options.is("NOLOOP")) {
                 isNoLoop = true;
-            } else if (options.is("PREFIX") && options.hasMore(1)) {
+            } else if (options.is("PREFIX") && options.hasArgumentsLeft(1)) {
                 if (prefixes.size() == Tracking.PREFIXES_MAX) {
                     throw Tracking.tooManyPrefixesError();
                 }
@@ -201,7 +201,7 @@ public final class TrackingCommands implements Family {
             if (!isBroadcast && !prefixes.isEmpty()) {
                 throw error("PREFIX option requires BCAST mode to be enabled");
             }
-            if (previousMode != null && previousMode.isBroadcast() != isBroadcast) {
+            if (previousMode != null && previousMode.isBroadcastMode() != isBroadcast) {
                 throw error("You can't switch BCAST mode on/off before disabling tracking for this client, and then"
                         + " re-enabling it with a different mode.");
             }
@@ -221,7 +221,7 @@ public final class TrackingCommands implements Family {
         }
 
         private List<byte[]> mergePrefixes(@Nullable KeyTracking previousMode) {
-            var known = previousMode == null ? List.<byte[]>of() : previousMode.prefixes();
+            var known = previousMode == null ? List.<byte[]>of() : previousMode.keyPrefixes();
             var all = new TreeSet<byte[]>(Arrays::compareUnsigned);
             all.addAll(known);
             for (var prefix : prefixes) {

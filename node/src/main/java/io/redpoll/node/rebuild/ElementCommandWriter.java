@@ -69,8 +69,8 @@ final class ElementCommandWriter {
     }
 
     private static void writeListOrSet(
-            byte[] command, Slice key, ElementIterator members, RespWriter out, Runnable betweenCommands) {
-        var batch = new Batch(command, key, 1, out, betweenCommands);
+            byte[] commandName, Slice key, ElementIterator members, RespWriter out, Runnable betweenCommands) {
+        var batch = new Batch(commandName, key, 1, out, betweenCommands);
         while (members.next()) {
             var name = members.elementName();
             batch.beginElement(name.length());
@@ -91,19 +91,19 @@ final class ElementCommandWriter {
 
     /// A series of the same command for one key. Each takes as many elements as fit, at least one.
     private static final class Batch {
-        private final byte[] command;
+        private final byte[] commandName;
         private final Slice key;
         private final int argumentsPerElement;
         private final RespWriter out;
         private final Runnable betweenCommands;
         private int commandStartOffset;
         private int elementCount;
-        private long bytes;
+        private long batchBytes;
         private boolean isSingleLargeElement;
 
         /// @param argumentsPerElement the number of arguments for each element
-        Batch(byte[] command, Slice key, int argumentsPerElement, RespWriter out, Runnable betweenCommands) {
-            this.command = command;
+        Batch(byte[] commandName, Slice key, int argumentsPerElement, RespWriter out, Runnable betweenCommands) {
+            this.commandName = commandName;
             this.key = key;
             this.argumentsPerElement = argumentsPerElement;
             this.out = out;
@@ -112,7 +112,8 @@ final class ElementCommandWriter {
 
         /// Begins another element of this many bytes; the caller then writes its words.
         void beginElement(long elementBytes) {
-            if (elementCount == BATCH_ELEMENTS_MAX || (elementCount > 0 && bytes + elementBytes > BATCH_BYTES_MAX)) {
+            if (elementCount == BATCH_ELEMENTS_MAX
+                    || (elementCount > 0 && batchBytes + elementBytes > BATCH_BYTES_MAX)) {
                 endCommand();
                 betweenCommands.run();
             }
@@ -122,11 +123,11 @@ final class ElementCommandWriter {
                 if (isSingleLargeElement) {
                     out.array(2 + argumentsPerElement);
                 }
-                out.bulk(command);
+                out.bulk(commandName);
                 out.bulk(key);
             }
             elementCount++;
-            bytes += elementBytes;
+            batchBytes += elementBytes;
         }
 
         void endCommand() {
@@ -136,13 +137,13 @@ final class ElementCommandWriter {
                 out.insertArrayHeader(commandStartOffset, 2 + argumentsPerElement * elementCount);
             }
             elementCount = 0;
-            bytes = 0;
+            batchBytes = 0;
         }
     }
 
-    private static void writeCommandHeader(byte[] command, Slice key, int words, RespWriter out) {
-        out.array(2 + words);
-        out.bulk(command);
+    private static void writeCommandHeader(byte[] commandName, Slice key, int argumentsAfterKey, RespWriter out) {
+        out.array(2 + argumentsAfterKey);
+        out.bulk(commandName);
         out.bulk(key);
     }
 }

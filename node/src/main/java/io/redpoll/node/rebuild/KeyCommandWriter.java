@@ -35,7 +35,7 @@ public final class KeyCommandWriter implements SnapshotSink {
     }
 
     @Override
-    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int usageMark) {
         boolean expires = expiresAtMs != Strings.NO_EXPIRY;
         out.array(expires ? 5 : 3);
         out.bulk(SET);
@@ -53,19 +53,19 @@ public final class KeyCommandWriter implements SnapshotSink {
         if (expiresAtMs != Strings.NO_EXPIRY) {
             onString(0, key, new Slice().point(value.address(), 0), expiresAtMs, 0);
         }
-        for (int end = value.length(); end > 0; end -= partBytes) {
-            int start = Math.max(0, end - partBytes);
+        for (int partEndOffset = value.length(); partEndOffset > 0; partEndOffset -= partBytes) {
+            int partStartOffset = Math.max(0, partEndOffset - partBytes);
             betweenCommands.run();
             out.array(4);
             out.bulk(JournalKeywords.SETRANGE);
             out.bulk(key);
-            out.bulk(start);
-            out.bulk(value.address() + start, end - start);
+            out.bulk(partStartOffset);
+            out.bulk(value.address() + partStartOffset, partEndOffset - partStartOffset);
         }
     }
 
     @Override
-    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int usageMark) {
         ElementCommandWriter.write(key, value, out, betweenCommands);
         writeExpiry(key, expiresAtMs, out);
     }

@@ -19,12 +19,12 @@ final class ModuleCommandWriter implements CommandOutput {
     }
 
     @Override
-    public void beginCommand(String name, int arguments) {
+    public void beginCommand(String name, int argumentsAfterKey) {
         if (!isFirstCommand) {
             betweenCommands.run();
         }
         isFirstCommand = false;
-        out.array(2 + arguments);
+        out.array(2 + argumentsAfterKey);
         out.bulk(name);
         out.bulk(key);
     }

@@ -16,10 +16,11 @@ import java.util.stream.IntStream;
 /// Writes the commands that build a large value at another server, in parts, while clients change the value. Used by
 /// one thread.
 ///
-/// Between two parts, the caller passes each command of the journal on the key to [#trackCommand(Command, Arguments)].
-/// A command is repeated at the target if it changes each element independently of the others: it then is right for
-/// the copied elements, and a later part overwrites the others. It is skipped if a later part contains its whole
-/// effect. Any other command *breaks* the copy, and the value must be copied at once instead.
+/// Between two parts, the caller passes each command of the journal on the key to
+/// [#adjustForWriteAndShouldForward(Command, Arguments)]. A command is repeated at the target if it changes each
+/// element independently of the others: it then is right for the copied elements, and a later part overwrites the
+/// others. It is skipped if a later part contains its whole effect. Any other command *breaks* the copy, and the value
+/// must be copied at once instead.
 public final class PartialCopy {
     /// How many members or chunks are measured to estimate the number of parts.
     private static final int SIZE_SAMPLE_COUNT = 1_024;
@@ -38,7 +39,7 @@ public final class PartialCopy {
     private final Runnable betweenCommands;
 
     private State state = State.NEW;
-    private int type = Type.NONE;
+    private int valueType = Type.NONE;
 
     /// The start of the next part: an offset in a string, or a
     /// [position][ElementIterator#limitToBatch(long, int)].
@@ -51,7 +52,7 @@ public final class PartialCopy {
     private StreamId nextStreamId = StreamId.MIN;
 
     /// How many more parts the value would have if it had not grown.
-    private long partsLeft;
+    private long estimatedPartsLeft;
 
     /// @param key must not exist at the target. Its bytes must stay valid until the copy is over
     /// @param partBytes the approximate size of a part
@@ -80,17 +81,17 @@ public final class PartialCopy {
     }
 
     /// Whether the parts so far have the size of the original value, so that the rest is what clients have added.
-    public boolean isPastOriginalSize() {
-        return partsLeft < 0;
+    public boolean hasExceededEstimatedParts() {
+        return estimatedPartsLeft < 0;
     }
 
     /// Writes the next part, unless the copy is broken. The key's slot must be locked.
     public void writePart() {
         if (state == State.NEW) {
-            partsLeft = access.keys().memoryUsageBytes(key, SIZE_SAMPLE_COUNT) / partBytes + 1;
+            estimatedPartsLeft = access.keys().memoryUsageBytes(key, SIZE_SAMPLE_COUNT) / partBytes + 1;
         }
         if (state != State.BROKEN) {
-            partsLeft--;
+            estimatedPartsLeft--;
             state = State.BROKEN; // unless the key still has a value that can be continued
             access.keys().exportKey(key, new PartWriter());
             betweenCommands.run();
@@ -100,7 +101,7 @@ public final class PartialCopy {
     private final class PartWriter implements SnapshotSink {
 
         @Override
-        public void onString(int database, Slice name, Slice value, long expiresAtMs, int mark) {
+        public void onString(int database, Slice name, Slice value, long expiresAtMs, int usageMark) {
             if (rememberAndCheckType(Type.STRING) && nextPartPosition < value.length()) {
                 int length = (int) Math.min(partBytes, value.length() - nextPartPosition);
                 out.array(4);
@@ -114,13 +115,13 @@ public final class PartialCopy {
         }
 
         @Override
-        public void onCollection(int database, Slice name, ElementIterator value, long expiresAtMs, int mark) {
+        public void onCollection(int database, Slice name, ElementIterator value, long expiresAtMs, int usageMark) {
             if (!rememberAndCheckType(value.type()) || value.moduleType() != null) {
                 return;
             }
-            if (type == Type.STREAM && value.count() > 0) {
+            if (valueType == Type.STREAM && value.count() > 0) {
                 endPart(writeStreamPart(value.stream()), expiresAtMs);
-            } else if (type != Type.STREAM && value.packedValue() == null) {
+            } else if (valueType != Type.STREAM && value.packedValue() == null) {
                 nextPartPosition = value.limitToBatch(nextPartPosition, partBytes);
                 remainingListElements = value.count() - nextPartPosition;
                 ElementCommandWriter.write(key, value, out, betweenCommands);
@@ -129,14 +130,14 @@ public final class PartialCopy {
         }
     }
 
-    private boolean rememberAndCheckType(int current) {
-        type = type == Type.NONE ? current : type;
-        return type == current;
+    private boolean rememberAndCheckType(int actualType) {
+        valueType = valueType == Type.NONE ? actualType : valueType;
+        return valueType == actualType;
     }
 
-    private void endPart(boolean isLast, long expiresAtMs) {
-        state = isLast ? State.COMPLETE : State.PARTIAL;
-        if (isLast) {
+    private void endPart(boolean isLastPart, long expiresAtMs) {
+        state = isLastPart ? State.COMPLETE : State.PARTIAL;
+        if (isLastPart) {
             KeyCommandWriter.writeExpiry(key, expiresAtMs, out);
         }
     }
@@ -144,15 +145,15 @@ public final class PartialCopy {
     /// Returns whether the part was the last one. That one also has the groups, and repeats all trimming.
     private boolean writeStreamPart(StreamContent stream) {
         access.streams().open(key);
-        long bytes = 0;
+        long writtenBytes = 0;
         for (var entries = access.streams().entries(nextStreamId, StreamId.MAX); entries.next(); ) {
-            if (bytes >= partBytes) {
+            if (writtenBytes >= partBytes) {
                 nextStreamId = entries.id();
                 return false;
             }
-            int before = out.size();
+            int sizeBeforeEntry = out.size();
             StreamCommandWriter.writeEntry(key, entries, out);
-            bytes += out.size() - before;
+            writtenBytes += out.size() - sizeBeforeEntry;
         }
         out.array(4);
         out.bulk("XTRIM");
@@ -166,70 +167,70 @@ public final class PartialCopy {
     /// Takes note of a command that has changed the key, or has read it to change another one.
     ///
     /// @return whether the target must run the command, after the parts so far
-    public boolean trackCommand(Command command, Arguments arguments) {
+    public boolean adjustForWriteAndShouldForward(Command command, Arguments arguments) {
         if (state != State.PARTIAL) {
             return false;
         }
-        var name = command.originalName();
-        if (name.equals("pexpireat") || name.equals("persist")) {
+        var commandName = command.originalName();
+        if (commandName.equals("pexpireat") || commandName.equals("persist")) {
             return false;
         }
-        return switch (type) {
-            case Type.STRING -> trackStringCommand(name);
-            case Type.LIST -> trackListCommand(name, arguments);
-            case Type.STREAM -> trackStreamCommand(command, arguments);
-            default -> trackHashOrSetCommand(name, arguments);
+        return switch (valueType) {
+            case Type.STRING -> shouldForwardStringWrite(commandName);
+            case Type.LIST -> adjustForListWrite(commandName, arguments);
+            case Type.STREAM -> shouldForwardStreamWrite(command, arguments);
+            default -> shouldForwardHashOrSetWrite(commandName, arguments);
         };
     }
 
-    private boolean trackStringCommand(String name) {
-        return switch (name) {
+    private boolean shouldForwardStringWrite(String commandName) {
+        return switch (commandName) {
             case "setrange", "setbit" -> true;
             case "append" -> false;
             default -> abandonCopy();
         };
     }
 
-    private boolean trackHashOrSetCommand(String name, Arguments arguments) {
-        boolean isByMember = switch (name) {
-            case "hset", "hmset", "hsetnx", "hdel", "hincrby", "hpexpireat", "hpersist" -> type == Type.HASH;
-            case "hsetex" -> type == Type.HASH && !hasOption(arguments, "fnx") && !hasOption(arguments, "fxx");
-            case "sadd", "srem" -> type == Type.SET;
-            case "zadd", "zincrby", "zrem" -> type == Type.SORTED_SET;
+    private boolean shouldForwardHashOrSetWrite(String commandName, Arguments arguments) {
+        boolean changesSingleMembers = switch (commandName) {
+            case "hset", "hmset", "hsetnx", "hdel", "hincrby", "hpexpireat", "hpersist" -> valueType == Type.HASH;
+            case "hsetex" -> valueType == Type.HASH && !hasOption(arguments, "fnx") && !hasOption(arguments, "fxx");
+            case "sadd", "srem" -> valueType == Type.SET;
+            case "zadd", "zincrby", "zrem" -> valueType == Type.SORTED_SET;
             default -> false;
         };
-        return isByMember || abandonCopy();
+        return changesSingleMembers || abandonCopy();
     }
 
     /// The target has the first [#nextPartPosition] elements of the list. A pop may remove elements of both parts.
-    private boolean trackListCommand(String name, Arguments arguments) {
-        long added = switch (name) {
+    private boolean adjustForListWrite(String commandName, Arguments arguments) {
+        long lengthChange = switch (commandName) {
             case "lpush", "lpushx", "rpush", "rpushx" -> arguments.count() - 2;
             case "lpop", "rpop" ->
                 arguments.count() == 2 ? -1 : -arguments.at(2).toLong();
             default -> 0;
         };
-        long length = nextPartPosition + remainingListElements + added;
-        if (added == 0 || length <= 0) {
+        long newListLength = nextPartPosition + remainingListElements + lengthChange;
+        if (lengthChange == 0 || newListLength <= 0) {
             return abandonCopy();
         }
-        boolean isRepeated = name.startsWith("l") && nextPartPosition > 0;
-        if (isRepeated) {
-            nextPartPosition = Math.max(0, nextPartPosition + added);
-        } else if (nextPartPosition > length) {
+        boolean shouldForward = commandName.startsWith("l") && nextPartPosition > 0;
+        if (shouldForward) {
+            nextPartPosition = Math.max(0, nextPartPosition + lengthChange);
+        } else if (nextPartPosition > newListLength) {
             out.array(3);
             out.bulk("RPOP");
             out.bulk(key);
-            out.bulk(nextPartPosition - length);
+            out.bulk(nextPartPosition - newListLength);
             betweenCommands.run();
-            nextPartPosition = length;
+            nextPartPosition = newListLength;
         }
-        remainingListElements = length - nextPartPosition;
-        return isRepeated;
+        remainingListElements = newListLength - nextPartPosition;
+        return shouldForward;
     }
 
-    private boolean trackStreamCommand(Command command, Arguments arguments) {
-        var container = command.container();
+    private boolean shouldForwardStreamWrite(Command command, Arguments arguments) {
+        var container = command.parentCommand();
         return switch ((container == null ? command : container).originalName()) {
             case "xdel" -> true;
             // ACKED leaves gaps, so the last part could not repeat such trimming.
@@ -239,9 +240,9 @@ public final class PartialCopy {
         };
     }
 
-    private static boolean hasOption(Arguments arguments, String word) {
+    private static boolean hasOption(Arguments arguments, String option) {
         return IntStream.range(2, arguments.count())
-                .anyMatch(i -> arguments.at(i).is(word));
+                .anyMatch(i -> arguments.at(i).is(option));
     }
 
     /// Returns false, because the target need not run any further command.

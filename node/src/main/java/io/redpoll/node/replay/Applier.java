@@ -53,7 +53,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private static final int RETAINED_ARGUMENTS_MAX = 1024;
 
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
-    private static final int PARSE_AT_ONCE_BYTES_MAX = 256 << 10;
+    private static final int PARSED_IN_ONE_PASS_BYTES_MAX = 256 << 10;
 
     private final @Nullable Consumer<String> onCommandFailure;
     private final Clock clock;
@@ -61,10 +61,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final Keyspace keyspace;
     private final ChangeNotifier notifier;
     private final KeyWaits keyWaits;
-    private final boolean servesClients;
+    private final boolean isKeyspaceServedToClients;
     private final Access access;
     private final HeldSlots lockedSlots;
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
     private final Call call;
     private final Session session;
     private final RespReader reader = new RespReader(RespLimits.FROM_MASTER);
@@ -72,24 +72,24 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final KeyPositions keyPositions = new KeyPositions();
     private final Slice commandName = new Slice();
     private final Slice[] prefetchedKeys = new Slice[PREFETCH_KEYS_MAX];
-    private final ReceivedLibraries libraries = new ReceivedLibraries();
+    private final ReceivedLibraries receivedLibraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
-    private @Nullable ReplayedScript script;
+    private @Nullable ReplayedScript replayedScript;
     private boolean defersInvalidations;
 
     /// Set while a slow record holds locks.
-    private LongCommands.@Nullable Running longCommand;
+    private LongCommands.@Nullable Running ongoingLongCommand;
 
-    /// @param servesClients whether clients use the keyspace
+    /// @param isKeyspaceServedToClients whether clients use the keyspace
     /// @param onCommandFailure see [Appliers#forFile]; null if every command must succeed
     Applier(
             CommandTable table,
             Keyspace keyspace,
-            boolean servesClients,
+            boolean isKeyspaceServedToClients,
             Clock clock,
             ChangeNotifier notifier,
             KeyWaits keyWaits,
-            LongCommands longCommands,
+            LongCommands longRunningCommands,
             @Nullable Consumer<String> onCommandFailure) {
         this.onCommandFailure = onCommandFailure;
         this.clock = clock;
@@ -97,11 +97,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.keyspace = keyspace;
         this.notifier = notifier;
         this.keyWaits = keyWaits;
-        this.servesClients = servesClients;
+        this.isKeyspaceServedToClients = isKeyspaceServedToClients;
         this.access = keyspace.openAccess();
-        this.longCommands = longCommands;
-        this.lockedSlots = new HeldSlots(keyspace.locks(), longCommands);
-        lockedSlots.disableTimeout();
+        this.longRunningCommands = longRunningCommands;
+        this.lockedSlots = new HeldSlots(keyspace.locks(), longRunningCommands);
+        lockedSlots.disableLockTimeout();
         this.session = Session.withoutClient(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
@@ -119,16 +119,16 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @throws IllegalStateException if the payload is not a command that can be run: the record is damaged, or
     ///     from a newer version
     public void applyRecord(int db, long address, int length) {
-        long end = address + length;
-        long next = parseCommands(address, end);
+        long endAddress = address + length;
+        long unparsedAddress = parseCommands(address, endAddress);
         session.selectDb(db);
         try {
-            if (requests.count() == 1 && next == end) {
+            if (requests.count() == 1 && unparsedAddress == endAddress) {
                 var command = findCommand(0);
                 call.resetForRequest(session, command, requests, 0);
                 lockAndRun(command);
             } else {
-                runAtomically(address, next, end);
+                runAtomically(address, unparsedAddress, endAddress);
             }
         } finally {
             requests.clearAndShrinkIfLarge();
@@ -144,23 +144,23 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Sends the invalidations that wait.
     public void sendInvalidations() {
-        notifier.invalidator().endBatch();
+        notifier.cacheInvalidator().endBatch();
     }
 
     public boolean hasPendingInvalidations() {
-        return notifier.invalidator().hasPendingBroadcasts();
+        return notifier.cacheInvalidator().hasPendingBroadcasts();
     }
 
-    /// @param next the address after the commands that are parsed already
-    private void runAtomically(long address, long next, long end) {
-        lockRecordSlots(next, end);
+    /// @param unparsedAddress the address after the commands that are parsed already
+    private void runAtomically(long address, long unparsedAddress, long endAddress) {
+        lockRecordSlots(unparsedAddress, endAddress);
         long beganNs = System.nanoTime();
         try {
-            if (next == end) {
+            if (unparsedAddress == endAddress) {
                 runParsedCommands(beganNs);
             } else {
-                for (long at = address; at < end; ) {
-                    at = parseCommands(at, end);
+                for (long parseAddress = address; parseAddress < endAddress; ) {
+                    parseAddress = parseCommands(parseAddress, endAddress);
                     runParsedCommands(beganNs);
                 }
             }
@@ -172,8 +172,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Tells the event loops not to wait for the locks of this record. They hold only its readers back.
     @Override
     public void handOffEventLoop() {
-        if (longCommand == null && servesClients && lockedSlots.holdsAny()) {
-            longCommand = longCommands.begin(lockedSlots.holdsAll());
+        if (ongoingLongCommand == null && isKeyspaceServedToClients && lockedSlots.holdsAny()) {
+            ongoingLongCommand = longRunningCommands.registerRunningCommand(lockedSlots.holdsAll());
             lockedSlots.markHeldBySlowCommand();
         }
     }
@@ -183,11 +183,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (!defersInvalidations) {
             sendInvalidations();
         }
-        var ended = longCommand;
-        if (ended != null) {
-            longCommand = null;
+        var endedLongCommand = ongoingLongCommand;
+        if (endedLongCommand != null) {
+            ongoingLongCommand = null;
             lockedSlots.unmarkHeldBySlowCommand();
-            ended.end();
+            endedLongCommand.end();
         }
     }
 
@@ -216,11 +216,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @return the number of bytes consumed. The caller passes the remaining bytes again, together with the next
     ///     part.
     public int applyCompleteCommands(long address, int length) {
-        int done = 0;
+        int appliedBytes = 0;
         do {
-            done += applyNextCommand(address + done, length - done);
+            appliedBytes += applyNextCommand(address + appliedBytes, length - appliedBytes);
         } while (requests.count() > 0);
-        return done;
+        return appliedBytes;
     }
 
     /// Parses only one command, because each parsed argument takes heap memory.
@@ -229,7 +229,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             throw new IllegalStateException("the snapshot has a command with too many arguments for the heap");
         }
         requests.clear();
-        long end = reader.read(address, address + length, requests, 1);
+        long endAddress = reader.read(address, address + length, requests, 1);
         var error = reader.protocolError();
         if (error != null) {
             throw new IllegalStateException("the snapshot has data that is not a command: " + error);
@@ -240,57 +240,57 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 throw new IllegalStateException("the snapshot holds '" + command.name + "', which is not a write");
             }
             call.resetForRequest(session, command, requests, 0);
-            if (!servesClients && command.name.equals("function|load")) {
-                libraries.add(call.at(call.count() - 1));
+            if (!isKeyspaceServedToClients && command.name.equals("function|load")) {
+                receivedLibraries.add(call.at(call.count() - 1));
             } else {
-                access.requireRoomUnderLoadLimit(end - address);
+                access.requireRoomUnderLoadLimit(endAddress - address);
                 lockAndRun(command);
             }
         }
-        return (int) (end - address);
+        return (int) (endAddress - address);
     }
 
     /// The source code of the function libraries that were in the applied data.
     public List<byte[]> librarySources() {
-        return libraries.sources();
+        return receivedLibraries.sources();
     }
 
     /// Finds the command that the arguments name.
     ///
-    /// @param count the number of arguments, including the command name, which comes first
+    /// @param argumentCount the number of arguments, including the command name, which comes first
     /// @throws IllegalArgumentException if the command is unknown or has the wrong number of arguments
-    Command findCommand(Slice[] arguments, int count) {
-        var command = commandFinder.find(arguments, count);
+    Command findCommand(Slice[] arguments, int argumentCount) {
+        var command = commandFinder.find(arguments, argumentCount);
         if (command == Command.UNKNOWN || command.hasSubcommands()) {
             throw new IllegalArgumentException("unknown command '" + arguments[0] + "'");
         }
-        if (!command.acceptsArgumentCount(count)) {
+        if (!command.acceptsArgumentCount(argumentCount)) {
             throw new IllegalArgumentException("wrong number of arguments for '" + command.name + "'");
         }
         return command;
     }
 
     /// Applies one command of a file.
-    void applyCommand(Command command, int db, Slice[] arguments, int count) {
+    void applyCommand(Command command, int db, Slice[] arguments, int argumentCount) {
         session.selectDb(db);
-        call.resetForArguments(session, command, arguments, count);
+        call.resetForArguments(session, command, arguments, argumentCount);
         lockAndRun(command);
     }
 
     /// Applies commands of a file that have one key each.
     void applyBatch(CommandBatch batch, Runnable afterCommand) {
-        for (int i = 0; i < batch.count(); i++) {
+        for (int i = 0; i < batch.commandCount(); i++) {
             if (i % PREFETCH_KEYS_MAX == 0) {
                 prefetch(batch, i);
             }
-            int count = batch.argumentCount(i);
-            if (count > arguments.length) {
-                growArguments(count);
+            int argumentCount = batch.argumentCount(i);
+            if (argumentCount > arguments.length) {
+                growArguments(argumentCount);
             }
-            for (int argument = 0; argument < count; argument++) {
+            for (int argument = 0; argument < argumentCount; argument++) {
                 batch.argument(i, argument, arguments[argument]);
             }
-            applyCommand(batch.command(i), batch.database(i), arguments, count);
+            applyCommand(batch.command(i), batch.database(i), arguments, argumentCount);
             afterCommand.run();
         }
         if (arguments.length > RETAINED_ARGUMENTS_MAX) {
@@ -298,23 +298,25 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
     }
 
-    /// Prefetches the keys of the commands from index `first` on into the CPU cache.
-    private void prefetch(CommandBatch batch, int first) {
-        int count = 0;
-        for (int i = first; i < Math.min(batch.count(), first + PREFETCH_KEYS_MAX); i++) {
-            if (batch.database(i) == batch.database(first)) {
-                batch.argument(i, batch.command(i).firstKey, prefetchedKeys[count]);
-                count++;
+    /// Prefetches the keys of the commands from index `firstCommandIndex` on into the CPU cache.
+    private void prefetch(CommandBatch batch, int firstCommandIndex) {
+        int keyCount = 0;
+        for (int i = firstCommandIndex;
+                i < Math.min(batch.commandCount(), firstCommandIndex + PREFETCH_KEYS_MAX);
+                i++) {
+            if (batch.database(i) == batch.database(firstCommandIndex)) {
+                batch.argument(i, batch.command(i).firstKeyIndex, prefetchedKeys[keyCount]);
+                keyCount++;
             }
         }
-        access.beginCommand(batch.database(first), Access.BEFORE_ANY_EXPIRY);
-        access.prefetch(prefetchedKeys, count);
+        access.beginCommand(batch.database(firstCommandIndex), Access.BEFORE_ANY_EXPIRY);
+        access.prefetch(prefetchedKeys, keyCount);
     }
 
-    private void growArguments(int count) {
-        int length = arguments.length;
-        arguments = Arrays.copyOf(arguments, count);
-        for (int i = length; i < arguments.length; i++) {
+    private void growArguments(int argumentCount) {
+        int oldLength = arguments.length;
+        arguments = Arrays.copyOf(arguments, argumentCount);
+        for (int i = oldLength; i < arguments.length; i++) {
             arguments[i] = new Slice();
         }
     }
@@ -324,13 +326,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         var handler = command.prepareBeforeLocking(call); // without locks, so that a slow library delays no reader
         if (command.usesUndeclaredKeys) {
             lockedSlots.lockAll();
-        } else if (command.hasOneKey() && call.count() > command.firstKey) {
-            lockedSlots.lockOnly(call.at(command.firstKey).slot());
+        } else if (command.hasOneKey() && call.count() > command.firstKeyIndex) {
+            lockedSlots.lockOnly(call.at(command.firstKeyIndex).slot());
         } else if (command.hasKeys()) {
             lockedSlots.beginSlotSet();
             command.findKeys(call, keyPositions);
             for (int k = 0; k < keyPositions.count(); k++) {
-                lockedSlots.add(call.at(keyPositions.positionOf(k)).slot());
+                lockedSlots.addSlotToLock(call.at(keyPositions.positionOf(k)).slot());
             }
             lockedSlots.lockAddedSlots();
         } else if (command.isWrite) {
@@ -344,36 +346,41 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Parses the next commands of a record into `requests`, and returns the address after them.
-    private long parseCommands(long from, long end) {
+    private long parseCommands(long startAddress, long endAddress) {
         requests.clear();
         reader.forgetIncompleteRequest();
-        long next = reader.read(from, end, requests, end - from > PARSE_AT_ONCE_BYTES_MAX ? 1 : Integer.MAX_VALUE);
-        if (next == from && from < end) {
+        long unparsedAddress = reader.read(
+                startAddress,
+                endAddress,
+                requests,
+                endAddress - startAddress > PARSED_IN_ONE_PASS_BYTES_MAX ? 1 : Integer.MAX_VALUE);
+        if (unparsedAddress == startAddress && startAddress < endAddress) {
             throw new IllegalStateException("a record is not a sequence of complete commands: "
                     + (reader.protocolError() == null ? "it ends too early" : reader.protocolError()));
         }
-        return next;
+        return unparsedAddress;
     }
 
-    private Command findCommand(int request) {
+    private Command findCommand(int requestIndex) {
         return requireKnownCommand(
-                commandFinder.find(requests, request),
-                commandName.point(requests.argumentAddress(request, 0), requests.argumentLength(request, 0)));
+                commandFinder.find(requests, requestIndex),
+                commandName.point(requests.argumentAddress(requestIndex, 0), requests.argumentLength(requestIndex, 0)));
     }
 
-    private static Command requireKnownCommand(Command found, Slice name) {
-        if (found == Command.UNKNOWN || found.hasSubcommands()) {
+    private static Command requireKnownCommand(Command foundCommand, Slice name) {
+        if (foundCommand == Command.UNKNOWN || foundCommand.hasSubcommands()) {
             throw new IllegalStateException("a record holds the unknown command '" + name + "'");
         }
-        return found;
+        return foundCommand;
     }
 
-    /// Locks the slots of the parsed commands, and of those from `next` on, which it parses in their place.
-    private void lockRecordSlots(long next, long end) {
+    /// Locks the slots of the parsed commands, and of those from `unparsedAddress` on, which it parses in their
+    /// place.
+    private void lockRecordSlots(long unparsedAddress, long endAddress) {
         lockedSlots.beginSlotSet();
         boolean needsAllSlots = addSlotsOfParsedCommands();
-        for (long at = next; at < end; ) {
-            at = parseCommands(at, end);
+        for (long parseAddress = unparsedAddress; parseAddress < endAddress; ) {
+            parseAddress = parseCommands(parseAddress, endAddress);
             needsAllSlots |= addSlotsOfParsedCommands();
         }
         if (needsAllSlots) {
@@ -391,7 +398,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             call.resetForRequest(session, command, requests, i);
             command.findKeys(call, keyPositions);
             for (int k = 0; k < keyPositions.count(); k++) {
-                lockedSlots.add(call.at(keyPositions.positionOf(k)).slot());
+                lockedSlots.addSlotToLock(call.at(keyPositions.positionOf(k)).slot());
             }
             needsAllSlots |= command.usesUndeclaredKeys || (!command.hasKeys() && command.isWrite);
         }
@@ -407,9 +414,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
     }
 
-    private void run(int request) {
-        var command = findCommand(request);
-        call.resetForRequest(session, command, requests, request);
+    private void run(int requestIndex) {
+        var command = findCommand(requestIndex);
+        call.resetForRequest(session, command, requests, requestIndex);
         requireArity(command);
         runHeld(command, command.handler);
     }
@@ -426,10 +433,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (MemoryCeiling.PROCESS.isOvercommitted()) {
             handOffEventLoop();
         }
-        call.memory().awaitRoom(0);
+        call.memory().awaitAndForceReservation(0);
         // Clients may have taken the heap while the command waited for its locks.
-        access.requireHeapForMasterCommand((long) CommandMemory.BYTES_PER_ARGUMENT * call.count());
-        access.setReportsChanges(servesClients && (notifier.isAnyObserverActive() || keyWaits.isActive()));
+        access.requireHeapForMasterCommand((long) CommandMemory.OVERHEAD_BYTES_PER_ARGUMENT * call.count());
+        access.setReportsChanges(isKeyspaceServedToClients && (notifier.isAnyObserverActive() || keyWaits.isActive()));
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             handOffEventLoop();
         }
@@ -483,12 +490,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     @Override
     public void beforeStringCopy(long bytes) {
         call.expectBytesCopied(bytes);
-        call.memory().awaitRoom(bytes);
+        call.memory().awaitAndForceReservation(bytes);
     }
 
     @Override
     public void beforeResultGrows(long bytes, long laterBytes) {
-        call.memory().awaitRoom(bytes + laterBytes);
+        call.memory().awaitAndForceReservation(bytes + laterBytes);
     }
 
     @Override
@@ -497,19 +504,19 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void beforeRemoval(int database, Slice key, Removal why) {
+    public void beforeRemoval(int database, Slice key, Removal cause) {
         throw new IllegalStateException("nothing expires while records are applied");
     }
 
     @Override
-    public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
+    public void fieldsExpired(int database, Slice key, FieldNames fields, boolean removesKey) {
         throw new IllegalStateException("nothing expires while records are applied");
     }
 
     @Override
     public void flush(int database) {
-        if (servesClients) {
-            notifier.flushDatabase(database, this::keyExists);
+        if (isKeyspaceServedToClients) {
+            notifier.flushDatabaseAndNotify(database, this::keyExists);
         } else {
             keyspace.flushLocked(database);
         }
@@ -522,15 +529,15 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     @Override
     public void swapDatabases(int one, int other) {
-        if (servesClients) {
-            notifier.swapDatabases(one, other, this::keyExists);
+        if (isKeyspaceServedToClients) {
+            notifier.swapDatabasesAndNotify(one, other, this::keyExists);
         } else {
             keyspace.swapDatabasesLocked(one, other);
         }
     }
 
     @Override
-    public void blockOnKeys(Call waiting, AwaitedKeys awaited) {
+    public void blockOnKeys(Call blockedCall, AwaitedKeys awaited) {
         throw new IllegalStateException("a record holds a command that waits");
     }
 
@@ -541,11 +548,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
         lockedSlots.release();
         lockedSlots.lockAll();
-        if (script == null) {
-            script = new ReplayedScript(this, session, commandFinder, access);
+        if (replayedScript == null) {
+            replayedScript = new ReplayedScript(this, session, commandFinder, access);
         }
-        script.begin(session.db(), clock.nowMs());
-        body.accept(script);
+        replayedScript.begin(session.db(), clock.nowMs());
+        body.accept(replayedScript);
     }
 
     @Override
@@ -576,8 +583,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     @Override
     public void close() {
         access.close();
-        if (script != null) {
-            script.close();
+        if (replayedScript != null) {
+            replayedScript.close();
         }
         call.release();
         notifier.release();

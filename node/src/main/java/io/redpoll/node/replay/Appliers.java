@@ -13,28 +13,28 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates the [Applier]s of a node. Safe for any thread.
 public final class Appliers {
-    private final Supplier<CommandTable> commands;
+    private final Supplier<CommandTable> commandTable;
     private final Keyspace servedKeyspace;
     private final Clock clock;
     private final KeyspaceObservers observers;
     private final KeyWaits keyWaits;
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
 
-    /// @param commands called for each new applier, because some commands create appliers themselves
+    /// @param commandTable called for each new applier, because some commands create appliers themselves
     /// @param servedKeyspace the keyspace that clients use
     public Appliers(
-            Supplier<CommandTable> commands,
+            Supplier<CommandTable> commandTable,
             Keyspace servedKeyspace,
             Clock clock,
             KeyspaceObservers observers,
             KeyWaits keyWaits,
-            LongCommands longCommands) {
-        this.commands = commands;
+            LongCommands longRunningCommands) {
+        this.commandTable = commandTable;
         this.servedKeyspace = servedKeyspace;
         this.clock = clock;
         this.observers = observers;
         this.keyWaits = keyWaits;
-        this.longCommands = longCommands;
+        this.longRunningCommands = longRunningCommands;
     }
 
     /// Creates an applier for journal records that this version wrote, in which every command succeeds.
@@ -54,13 +54,13 @@ public final class Appliers {
 
     private Applier create(Keyspace keyspace, ChangeNotifier notifier, @Nullable Consumer<String> onCommandFailure) {
         return new Applier(
-                commands.get(),
+                commandTable.get(),
                 keyspace,
                 keyspace == servedKeyspace,
                 clock,
                 notifier,
                 keyWaits,
-                longCommands,
+                longRunningCommands,
                 onCommandFailure);
     }
 }

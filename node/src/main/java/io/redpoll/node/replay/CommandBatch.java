@@ -20,58 +20,58 @@ final class CommandBatch {
 
     private long[] argumentAddresses = new long[4 * COMMANDS_MAX];
     private int[] argumentLengths = new int[4 * COMMANDS_MAX];
-    private int count;
+    private int commandCount;
 
     boolean isFull() {
-        return count == COMMANDS_MAX || firstArgumentIndexes[count] > ARGUMENTS_MAX;
+        return commandCount == COMMANDS_MAX || firstArgumentIndexes[commandCount] > ARGUMENTS_MAX;
     }
 
-    int count() {
-        return count;
+    int commandCount() {
+        return commandCount;
     }
 
     void clear() {
-        count = 0;
+        commandCount = 0;
     }
 
     /// Frees the arrays for the arguments of an empty batch.
-    void shrink() {
+    void releaseArgumentArrays() {
         argumentAddresses = new long[0];
         argumentLengths = new int[0];
     }
 
     void add(Command command, int database, Slice[] arguments, int argumentCount) {
-        int at = firstArgumentIndexes[count];
-        int end = at + argumentCount;
-        if (end > argumentAddresses.length) {
-            argumentAddresses = Arrays.copyOf(argumentAddresses, 2 * end);
-            argumentLengths = Arrays.copyOf(argumentLengths, 2 * end);
+        int argumentIndex = firstArgumentIndexes[commandCount];
+        int endArgumentIndex = argumentIndex + argumentCount;
+        if (endArgumentIndex > argumentAddresses.length) {
+            argumentAddresses = Arrays.copyOf(argumentAddresses, 2 * endArgumentIndex);
+            argumentLengths = Arrays.copyOf(argumentLengths, 2 * endArgumentIndex);
         }
         for (int i = 0; i < argumentCount; i++) {
-            argumentAddresses[at + i] = arguments[i].address();
-            argumentLengths[at + i] = arguments[i].length();
+            argumentAddresses[argumentIndex + i] = arguments[i].address();
+            argumentLengths[argumentIndex + i] = arguments[i].length();
         }
-        commands[count] = command;
-        databases[count] = database;
-        count++;
-        firstArgumentIndexes[count] = end;
+        commands[commandCount] = command;
+        databases[commandCount] = database;
+        commandCount++;
+        firstArgumentIndexes[commandCount] = endArgumentIndex;
     }
 
-    Command command(int index) {
-        return commands[index];
+    Command command(int commandIndex) {
+        return commands[commandIndex];
     }
 
-    int database(int index) {
-        return databases[index];
+    int database(int commandIndex) {
+        return databases[commandIndex];
     }
 
-    int argumentCount(int index) {
-        return firstArgumentIndexes[index + 1] - firstArgumentIndexes[index];
+    int argumentCount(int commandIndex) {
+        return firstArgumentIndexes[commandIndex + 1] - firstArgumentIndexes[commandIndex];
     }
 
     /// Points a slice at an argument of a command. Argument 0 is the command name.
-    Slice argument(int index, int argument, Slice into) {
-        int at = firstArgumentIndexes[index] + argument;
-        return into.point(argumentAddresses[at], argumentLengths[at]);
+    Slice argument(int commandIndex, int argument, Slice into) {
+        int argumentIndex = firstArgumentIndexes[commandIndex] + argument;
+        return into.point(argumentAddresses[argumentIndex], argumentLengths[argumentIndex]);
     }
 }

@@ -38,9 +38,9 @@ public final class MasterStreamApplier implements AutoCloseable {
     private final int databaseCount;
     private final BiConsumer<String, String> onCommandFailure;
     private final RespReader reader = new RespReader(RespLimits.FROM_MASTER);
-    private final RespReader remainderReader = new RespReader(RespLimits.INTERNAL);
+    private final RespReader unexecutedRequestsReader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
-    private final Slice token = new Slice();
+    private final Slice reusedSlice = new Slice();
     private Session session = newSession();
     private boolean isAckRequested;
     private long openTransactionBytes;
@@ -96,35 +96,35 @@ public final class MasterStreamApplier implements AutoCloseable {
             throw new IllegalStateException("it sent a command with too many arguments for the heap");
         }
         requests.clear();
-        long next = reader.read(address, address + length, requests, Integer.MAX_VALUE);
+        long parsedEndAddress = reader.read(address, address + length, requests, Integer.MAX_VALUE);
         if (reader.protocolError() != null) {
             throw new IllegalStateException("it sent data that is not a command: " + reader.protocolError());
         }
         requireValidSelects();
         requireReplicableCommands();
-        long done = address;
+        long executedEndAddress = address;
         while (requests.count() > 0) {
-            int count = dispatcher.run(session, requests);
+            int executedCount = dispatcher.run(session, requests);
             if (session.isClosing()) {
                 throw new IllegalStateException("it sent a command whose reply is too large");
             }
-            reportErrorReplies(count);
+            reportErrorReplies(executedCount);
             session.reply().clear();
-            if (count > 0) {
-                updateTransactionBytes(count);
+            if (executedCount > 0) {
+                updateTransactionBytes(executedCount);
                 requireRoomForTransaction();
-                done = requests.endAddress(count - 1);
+                executedEndAddress = requests.endAddress(executedCount - 1);
                 requests.clear();
-                remainderReader.read(done, next, requests, Integer.MAX_VALUE);
+                unexecutedRequestsReader.read(executedEndAddress, parsedEndAddress, requests, Integer.MAX_VALUE);
             } else if (isCancelled.getAsBoolean()) {
-                return done - address;
+                return executedEndAddress - address;
             } else {
                 Thread.sleep(RETRY_DELAY_MS);
-                cancelWait();
+                cancelBlockedCommand();
             }
         }
         requests.clearAndShrinkIfLarge();
-        return next - address;
+        return parsedEndAddress - address;
     }
 
     /// Checks that every SELECT names an existing database. This is done before anything runs, because after a failed
@@ -132,10 +132,10 @@ public final class MasterStreamApplier implements AutoCloseable {
     private void requireValidSelects() {
         for (int i = 0; i < requests.count(); i++) {
             if (commandName(i).is("SELECT") && requests.argumentCount(i) == 2) {
-                token.point(requests.argumentAddress(i, 1), requests.argumentLength(i, 1));
-                if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databaseCount) {
+                reusedSlice.point(requests.argumentAddress(i, 1), requests.argumentLength(i, 1));
+                if (!reusedSlice.isLong() || reusedSlice.toLong() < 0 || reusedSlice.toLong() >= databaseCount) {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
-                            .formatted(token.prefixAsText(20), databaseCount));
+                            .formatted(reusedSlice.prefixAsText(20), databaseCount));
                 }
             }
         }
@@ -163,28 +163,28 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Ends the wait of a command that was held back, so that it can be run again.
-    private void cancelWait() {
-        var waiting = session.currentWait();
-        if (waiting != null) {
-            waiting.cancel();
-            session.wake();
+    private void cancelBlockedCommand() {
+        var currentWait = session.currentWait();
+        if (currentWait != null) {
+            currentWait.cancel();
+            session.endWaitAndResume();
         }
     }
 
     /// Adds up the size of an open transaction, from its MULTI on.
-    private void updateTransactionBytes(int count) {
+    private void updateTransactionBytes(int executedCount) {
         if (!session.isInMulti()) {
             openTransactionBytes = 0;
             return;
         }
-        long end = requests.endAddress(count - 1);
-        for (int i = count - 1; i >= 0; i--) {
+        long endAddress = requests.endAddress(executedCount - 1);
+        for (int i = executedCount - 1; i >= 0; i--) {
             if (commandName(i).is("MULTI")) {
-                openTransactionBytes = end - requests.startAddress(i);
+                openTransactionBytes = endAddress - requests.startAddress(i);
                 return;
             }
         }
-        openTransactionBytes += end - requests.startAddress(0);
+        openTransactionBytes += endAddress - requests.startAddress(0);
     }
 
     private void requireRoomForTransaction() {
@@ -194,50 +194,52 @@ public final class MasterStreamApplier implements AutoCloseable {
         }
     }
 
-    /// Looks for errors in the replies to the first `count` requests. REPLCONF GETACK has no reply.
-    private void reportErrorReplies(int count) {
+    /// Looks for errors in the replies to the first `executedCount` requests. REPLCONF GETACK has no reply.
+    private void reportErrorReplies(int executedCount) {
         var replies =
                 new Slice().point(session.reply().address(), session.reply().size());
-        int at = 0;
-        for (int request = 0; request < count; request++) {
-            if (commandName(request).is("REPLCONF")) {
+        int replyOffset = 0;
+        for (int requestIndex = 0; requestIndex < executedCount; requestIndex++) {
+            if (commandName(requestIndex).is("REPLCONF")) {
                 isAckRequested = true;
                 continue;
             }
-            for (long values = 1; values > 0 && at < replies.length(); values--) {
-                int end = at + 1;
-                while (replies.at(end) != '\r') {
-                    end++;
+            for (long remainingReplyValues = 1;
+                    remainingReplyValues > 0 && replyOffset < replies.length();
+                    remainingReplyValues--) {
+                int endAddress = replyOffset + 1;
+                while (replies.at(endAddress) != '\r') {
+                    endAddress++;
                 }
-                token.point(replies.address() + at + 1, end - at - 1);
-                byte type = replies.at(at);
-                at = end + 2;
+                reusedSlice.point(replies.address() + replyOffset + 1, endAddress - replyOffset - 1);
+                byte type = replies.at(replyOffset);
+                replyOffset = endAddress + 2;
                 if (type == '-') {
-                    reportError(request, token.prefixAsText(LOGGED_ERROR_BYTES_MAX));
+                    reportCommandFailure(requestIndex, reusedSlice.prefixAsText(LOGGED_ERROR_BYTES_MAX));
                 } else if (type == '*') {
-                    values += Math.max(0, token.toLong());
-                } else if (type == '$' && token.toLong() >= 0) {
-                    at += (int) token.toLong() + 2;
+                    remainingReplyValues += Math.max(0, reusedSlice.toLong());
+                } else if (type == '$' && reusedSlice.toLong() >= 0) {
+                    replyOffset += (int) reusedSlice.toLong() + 2;
                 }
             }
         }
     }
 
-    private void reportError(int request, String error) {
-        if (!commandName(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
-            onCommandFailure.accept(commandName(request).prefixAsText(LOGGED_NAME_BYTES_MAX), error);
+    private void reportCommandFailure(int requestIndex, String error) {
+        if (!commandName(requestIndex).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
+            onCommandFailure.accept(commandName(requestIndex).prefixAsText(LOGGED_NAME_BYTES_MAX), error);
         }
     }
 
-    private Slice commandName(int request) {
-        return token.point(requests.argumentAddress(request, 0), requests.argumentLength(request, 0));
+    private Slice commandName(int requestIndex) {
+        return reusedSlice.point(requests.argumentAddress(requestIndex, 0), requests.argumentLength(requestIndex, 0));
     }
 
     /// Whether the master has asked for an acknowledgement since the last call.
     public boolean getAndClearAckRequested() {
-        boolean was = isAckRequested;
+        boolean wasRequested = isAckRequested;
         isAckRequested = false;
-        return was;
+        return wasRequested;
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.List;
 /// complete, because functions do not belong to a keyspace. Used by one thread.
 public final class ReceivedLibraries {
     /// The heap of a text besides its bytes.
-    private static final int TEXT_OVERHEAD_BYTES = 64;
+    private static final int SOURCE_OVERHEAD_BYTES = 64;
 
     private final List<byte[]> sources = new ArrayList<>();
     private long heapBytes;
@@ -17,19 +17,19 @@ public final class ReceivedLibraries {
     /// Adds a text, which the caller must not change afterwards.
     ///
     /// @throws IllegalStateException if the texts are too large for the heap
-    public void add(byte[] text) {
-        reserveHeap(text.length);
-        sources.add(text);
+    public void add(byte[] librarySource) {
+        reserveHeap(librarySource.length);
+        sources.add(librarySource);
     }
 
     /// Like [#add(byte[])], with a copy.
-    void add(Slice text) {
-        reserveHeap(text.length());
-        sources.add(text.toBytes(Integer.MAX_VALUE));
+    void add(Slice librarySource) {
+        reserveHeap(librarySource.length());
+        sources.add(librarySource.toBytes(Integer.MAX_VALUE));
     }
 
     private void reserveHeap(long length) {
-        heapBytes += TEXT_OVERHEAD_BYTES + length;
+        heapBytes += SOURCE_OVERHEAD_BYTES + length;
         if (heapBytes > HeapBudget.COMMANDS.bytesMax() / 2) {
             throw new IllegalStateException("the libraries of functions are too large for the heap");
         }

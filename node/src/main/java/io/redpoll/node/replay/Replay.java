@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {
-    private static final int BATCHES_PER_LANE = 4;
+    private static final int BATCHES_PER_WORKER = 4;
 
     /// The most heap memory that the batches and the applier of a lane keep.
-    private static final int HEAP_BYTES_PER_LANE = 5 << 20;
+    private static final int HEAP_BYTES_PER_WORKER = 5 << 20;
 
     /// So few commands run faster than another thread wakes up. A file may have a DEL, which runs alone, after each
     /// SET.
-    private static final int INLINE_COMMANDS_MAX = 32;
+    private static final int CALLER_THREAD_COMMANDS_MAX = 32;
 
     /// Defragments between two commands.
     @FunctionalInterface
@@ -41,67 +41,71 @@ public final class Replay implements AutoCloseable {
         /// Called after each command, by the thread that has applied it. That thread holds no slot lock.
         ///
         /// @param releaseCaches frees the blocks that the replay has cached; may be run only during this call
-        void runIfNeeded(Keyspace loaded, Runnable releaseCaches);
+        void runIfNeeded(Keyspace loadingKeyspace, Runnable releaseCaches);
     }
 
     private final Applier serialApplier;
     private final Runnable afterCommand;
-    private final List<Lane> lanes = new ArrayList<>();
-    private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
+    private final List<Lane> slotRangeWorkers = new ArrayList<>();
+    private final AtomicReference<@Nullable RuntimeException> fatalFailure = new AtomicReference<>();
     private long failedCommandCount;
-    private String firstFailure = "";
+    private String firstCommandError = "";
 
     public Replay(Appliers appliers, Keyspace keyspace, Compaction compaction) {
         Runnable releaseCaches = this::releaseCaches;
         afterCommand = () -> compaction.runIfNeeded(keyspace, releaseCaches);
-        serialApplier = appliers.forFile(keyspace, this::recordFailure);
-        int count = MemoryCeiling.PROCESS.bytes() > 0
+        serialApplier = appliers.forFile(keyspace, this::recordFailedCommand);
+        int workerCount = MemoryCeiling.PROCESS.bytes() > 0
                 ? 1
                 : Math.clamp(
-                        HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_LANE,
+                        HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_WORKER,
                         1,
                         Runtime.getRuntime().availableProcessors());
-        for (int i = 0; i < count; i++) {
-            lanes.add(new Lane(appliers.forFile(keyspace, this::recordFailure), i));
+        for (int i = 0; i < workerCount; i++) {
+            slotRangeWorkers.add(new Lane(appliers.forFile(keyspace, this::recordFailedCommand), i));
         }
     }
 
     /// Applies one command, now or later.
     ///
     /// @param arguments the command name and its arguments. Their bytes must stay valid until [#awaitAllApplied()]
-    /// @param count the number of arguments, including the name
+    /// @param argumentCount the number of arguments, including the name
     /// @throws IllegalArgumentException if there is no such command
     /// @throws IllegalStateException if an earlier command could not be run
-    public void apply(int db, Slice[] arguments, int count) {
-        var command = serialApplier.findCommand(arguments, count);
-        if (command.hasOneKey() && count > command.firstKey && count <= CommandBatch.ARGUMENTS_MAX) {
-            laneOfSlot(arguments[command.firstKey].slot()).batchWithRoom().add(command, db, arguments, count);
+    public void apply(int db, Slice[] arguments, int argumentCount) {
+        var command = serialApplier.findCommand(arguments, argumentCount);
+        if (command.hasOneKey()
+                && argumentCount > command.firstKeyIndex
+                && argumentCount <= CommandBatch.ARGUMENTS_MAX) {
+            workerOfSlot(arguments[command.firstKeyIndex].slot())
+                    .batchWithRoom()
+                    .add(command, db, arguments, argumentCount);
         } else {
             awaitAllApplied();
-            serialApplier.applyCommand(command, db, arguments, count);
+            serialApplier.applyCommand(command, db, arguments, argumentCount);
             afterCommand.run();
         }
     }
 
     /// Called before a command with this many arguments is read. A very long one may need the heap of all lanes.
-    public void prepareForArguments(int count) {
-        if (count > HEAP_BYTES_PER_LANE / CommandMemory.BYTES_PER_ARGUMENT) {
+    public void freeHeapForManyArguments(int argumentCount) {
+        if (argumentCount > HEAP_BYTES_PER_WORKER / CommandMemory.OVERHEAD_BYTES_PER_ARGUMENT) {
             awaitAllApplied();
-            lanes.forEach(Lane::shrinkBatches);
+            slotRangeWorkers.forEach(Lane::shrinkBatches);
         }
     }
 
     /// A single lane never runs at the same time as [#serialApplier]. With several, there is no limit to keep.
     private void releaseCaches() {
-        if (lanes.size() == 1) {
+        if (slotRangeWorkers.size() == 1) {
             serialApplier.releaseCachedBlocks();
-            lanes.getFirst().applier.releaseCachedBlocks();
+            slotRangeWorkers.getFirst().applier.releaseCachedBlocks();
         }
     }
 
-    private synchronized void recordFailure(String error) {
+    private synchronized void recordFailedCommand(String error) {
         if (failedCommandCount == 0) {
-            firstFailure = error;
+            firstCommandError = error;
         }
         failedCommandCount++;
     }
@@ -112,40 +116,40 @@ public final class Replay implements AutoCloseable {
     }
 
     /// Name and error of the first command that failed.
-    public synchronized String firstFailure() {
-        return firstFailure;
+    public synchronized String firstCommandError() {
+        return firstCommandError;
     }
 
     /// The lane of a slot. Neighbouring slots share cache lines, so they belong to the same lane.
-    private Lane laneOfSlot(int slot) {
-        return lanes.get(slot * lanes.size() / HashSlot.COUNT);
+    private Lane workerOfSlot(int slot) {
+        return slotRangeWorkers.get(slot * slotRangeWorkers.size() / HashSlot.COUNT);
     }
 
     /// Returns when all commands have been applied.
     ///
     /// @throws IllegalStateException if a command could not be applied
     public void awaitAllApplied() {
-        lanes.forEach(Lane::awaitAllApplied);
-        var failed = failure.get();
-        if (failed != null) {
-            throw failed;
+        slotRangeWorkers.forEach(Lane::awaitAllApplied);
+        var fatalError = fatalFailure.get();
+        if (fatalError != null) {
+            throw fatalError;
         }
     }
 
     /// Drops commands that have not been applied yet, and waits for those in progress.
     @Override
     public void close() {
-        lanes.forEach(Lane::close);
+        slotRangeWorkers.forEach(Lane::close);
         serialApplier.close();
     }
 
     private void applyAndClear(Applier applier, CommandBatch batch) {
         try {
-            if (failure.get() == null) {
+            if (fatalFailure.get() == null) {
                 applier.applyBatch(batch, afterCommand);
             }
         } catch (RuntimeException e) {
-            failure.compareAndSet(null, e);
+            fatalFailure.compareAndSet(null, e);
         } finally {
             batch.clear();
         }
@@ -154,19 +158,19 @@ public final class Replay implements AutoCloseable {
     /// A thread, and the batches that are passed to it and returned.
     private final class Lane {
         private final Applier applier;
-        private final ExecutorService thread;
+        private final ExecutorService executor;
         private final Queue<CommandBatch> idleBatches = new ConcurrentLinkedQueue<>();
 
         /// One permit for each idle batch.
-        private final Semaphore idlePermits = new Semaphore(BATCHES_PER_LANE);
+        private final Semaphore idleBatchPermits = new Semaphore(BATCHES_PER_WORKER);
 
         private CommandBatch currentBatch = new CommandBatch();
 
-        private Lane(Applier applier, int number) {
+        private Lane(Applier applier, int workerNumber) {
             this.applier = applier;
-            thread = Executors.newSingleThreadExecutor(
-                    Thread.ofPlatform().name("load-" + number).daemon().factory());
-            for (int i = 0; i < BATCHES_PER_LANE; i++) {
+            executor = Executors.newSingleThreadExecutor(
+                    Thread.ofPlatform().name("load-" + workerNumber).daemon().factory());
+            for (int i = 0; i < BATCHES_PER_WORKER; i++) {
                 idleBatches.add(new CommandBatch());
             }
         }
@@ -180,38 +184,38 @@ public final class Replay implements AutoCloseable {
         }
 
         private void submitBatch() {
-            idlePermits.acquireUninterruptibly();
+            idleBatchPermits.acquireUninterruptibly();
             var batch = currentBatch;
             currentBatch = Objects.requireNonNull(idleBatches.poll());
-            thread.execute(() -> {
+            executor.execute(() -> {
                 try {
                     applyAndClear(applier, batch);
                 } finally {
                     idleBatches.add(batch);
-                    idlePermits.release();
+                    idleBatchPermits.release();
                 }
             });
         }
 
         private void awaitAllApplied() {
-            if (currentBatch.count() > INLINE_COMMANDS_MAX) {
+            if (currentBatch.commandCount() > CALLER_THREAD_COMMANDS_MAX) {
                 submitBatch();
             }
-            idlePermits.acquireUninterruptibly(BATCHES_PER_LANE);
-            idlePermits.release(BATCHES_PER_LANE);
-            if (currentBatch.count() > 0) {
+            idleBatchPermits.acquireUninterruptibly(BATCHES_PER_WORKER);
+            idleBatchPermits.release(BATCHES_PER_WORKER);
+            if (currentBatch.commandCount() > 0) {
                 applyAndClear(serialApplier, currentBatch);
             }
         }
 
         /// Frees the arrays that have grown. Call it after [#awaitAllApplied()].
         private void shrinkBatches() {
-            currentBatch.shrink();
-            idleBatches.forEach(CommandBatch::shrink);
+            currentBatch.releaseArgumentArrays();
+            idleBatches.forEach(CommandBatch::releaseArgumentArrays);
         }
 
         private void close() {
-            thread.close();
+            executor.close();
             applier.close();
         }
     }

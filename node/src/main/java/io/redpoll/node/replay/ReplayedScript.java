@@ -16,23 +16,23 @@ import io.redpoll.proto.resp.RespWriter;
 /// Runs the commands of a script from an append-only file: servers before Redis 7 logged the script itself instead of
 /// its changes. All slots are locked, and nothing is journalled.
 final class ReplayedScript implements ScriptCalls, AutoCloseable {
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
     private final Access access;
     private final Session session;
     private final Call call;
-    private long startedMs;
+    private long startedAtMs;
     private long startedNs;
 
-    ReplayedScript(DispatchControl control, Session replay, CommandFinder finder, Access access) {
-        this.finder = finder;
+    ReplayedScript(DispatchControl control, Session replaySession, CommandFinder commandFinder, Access access) {
+        this.commandFinder = commandFinder;
         this.access = access;
         session = Session.forScripts(new RespWriter(UnpooledByteBufAllocator.DEFAULT), () -> false, bytes -> {
             access.requireRoomForBuffers(bytes); // the exception ends the load, so the command need not be completed
             return true;
         });
-        call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
+        call = new Call(control, access, () -> startedAtMs, session, Command.UNKNOWN);
         call.discardLongJournalRecords();
-        session.delegation().chargeRepliesTo(replay);
+        session.delegation().chargeRepliesTo(replaySession);
     }
 
     /// Begins a script.
@@ -41,40 +41,40 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     void begin(int database, long nowMs) {
         session.selectDb(database);
         session.reply().setProtocol(2);
-        startedMs = nowMs;
+        startedAtMs = nowMs;
         startedNs = System.nanoTime();
     }
 
     @Override
-    public boolean mayRun(Slice[] arguments, int count) {
+    public boolean isCommandPermitted(Slice[] arguments, int argumentCount) {
         return true;
     }
 
     @Override
-    public void run(Slice[] arguments, int count) {
+    public void run(Slice[] arguments, int argumentCount) {
         session.reply().clear();
-        var command = finder.find(arguments, count);
+        var command = commandFinder.find(arguments, argumentCount);
         if (command == Command.UNKNOWN || command.hasSubcommands()) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
-        if (!command.acceptsArgumentCount(count)) {
+        if (!command.acceptsArgumentCount(argumentCount)) {
             throw CommandException.SCRIPT_WRONG_ARITY;
         }
         if (command.has(Flag.NOSCRIPT)) {
             throw CommandException.NOT_ALLOWED_IN_SCRIPT;
         }
-        call.resetForArguments(session, command, arguments, count);
+        call.resetForArguments(session, command, arguments, argumentCount);
         access.beginCommand(session.db(), Access.BEFORE_ANY_EXPIRY);
         Applier.run(command, command.handler, call);
     }
 
     @Override
-    public RespWriter reply() {
+    public RespWriter commandReply() {
         return session.reply();
     }
 
     @Override
-    public void setPropagating(boolean does) {}
+    public void setWritesReplicated(boolean isPropagating) {}
 
     /// A replayed script is never killed, because its writes would be missing.
     @Override
@@ -83,7 +83,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     }
 
     @Override
-    public boolean mayRestart() {
+    public boolean mayRestartScript() {
         return false;
     }
 

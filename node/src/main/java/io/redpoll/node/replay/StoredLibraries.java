@@ -16,10 +16,10 @@ public interface StoredLibraries {
         public void clear() {}
 
         @Override
-        public void restore(byte[] text) {}
+        public void restore(byte[] librarySource) {}
 
         @Override
-        public boolean hasSourceOnlyLibrary() {
+        public boolean hasUncompiledLibrary() {
             return false;
         }
 
@@ -38,10 +38,10 @@ public interface StoredLibraries {
     /// its text is kept without functions, so that the next snapshot has it.
     ///
     /// @throws CommandException if the text is not a library, or not even the text fits
-    void restore(byte[] text);
+    void restore(byte[] librarySource);
 
     /// Whether a library is kept without its functions.
-    boolean hasSourceOnlyLibrary();
+    boolean hasUncompiledLibrary();
 
     /// Compiles the libraries of a master. Nothing changes until the result is run, which is fast and replaces all
     /// other libraries.

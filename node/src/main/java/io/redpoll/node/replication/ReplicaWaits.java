@@ -124,11 +124,11 @@ final class ReplicaWaits implements AcknowledgementListener {
         }
 
         void end(@Nullable CommandException error) {
-            unblock(error);
+            tryUnblock(error);
         }
 
         @Override
-        public boolean unblock(@Nullable CommandException error) {
+        public boolean tryUnblock(@Nullable CommandException error) {
             if (!isEnded.compareAndSet(false, true)) {
                 return false;
             }

@@ -111,7 +111,7 @@ public final class ReplicationCommands implements Family {
             .by(this::replicaof);
 
     private void beginRoleChange(Session session, Optional<HostAndPort> master) {
-        var work = BackgroundWork.admit(
+        var work = BackgroundWork.chargeHeapOrRefuse(
                 master.map(address -> 2L * address.host().length()).orElse(0L));
         boolean isQueued = session.isInMulti();
         if (isQueued) {
@@ -122,11 +122,11 @@ public final class ReplicationCommands implements Family {
         var change = changes.lastChange.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
         changes.lastChange = change;
         changes.pendingCount++;
-        var _ = change.thenAccept(error -> work.releaseOnReply(session.connection(), () -> {
+        var _ = change.thenAccept(error -> work.releaseAndReplyOnClientLoop(session.connection(), () -> {
             if (!isQueued) {
                 session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
             } else if (--changes.pendingCount == 0) {
-                session.wake();
+                session.endWaitAndResume();
             }
         }));
     }

@@ -80,7 +80,8 @@ public final class ResetCommands implements Family {
         if (call.count() > 2 && !call.at(2).is("HARD") && !call.at(2).is("SOFT")) {
             throw SYNTAX;
         }
-        PendingOutcome.await(call, () -> CompletableFuture.supplyAsync(() -> reset(link), Thread::startVirtualThread));
+        PendingOutcome.startAndReplyWhenDone(
+                call, () -> CompletableFuture.supplyAsync(() -> reset(link), Thread::startVirtualThread));
     }
 
     private @Nullable String reset(ControlLink link) {

@@ -143,7 +143,7 @@ final class RoleEffects implements ShardRole.Effects {
         replyGates.onSteppedDown(masterPeriod);
         replicas.disconnectAll("the master stepped down: " + reason);
         replicaWaits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
-        keyWaits.failAll();
+        keyWaits.failAllAfterRoleChange();
     }
 
     /// Disconnects the clients of a replica before it serves as the master, so that its new clients stay connected.
@@ -179,7 +179,7 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public void onBecameMaster() {
         lastMaster = null;
-        keyWaits.resumeAll();
+        keyWaits.redirectOrRetryAll();
         failoverPause.onMasterKnown();
     }
 
@@ -199,7 +199,7 @@ final class RoleEffects implements ShardRole.Effects {
     /// another node, which keeps the clients, as in Redis.
     private void disconnectClients() {
         if (!data.servingState().isClusterEnabled() && isMonitoredBySentinels.getAsBoolean()) {
-            sessions.disconnectClients();
+            sessions.disconnectAllButReplicas();
         }
     }
 

@@ -135,7 +135,7 @@ final class LibraryLoader {
         if (end == text.length()) {
             throw CommandException.error("Invalid library metadata");
         }
-        var words = List.of(line.stripTrailing().split("[ \t\r]+", ScriptFlags.WORDS_MAX));
+        var words = List.of(line.stripTrailing().split("[ \t\r]+", ScriptFlags.SHEBANG_WORDS_MAX));
         @Nullable String name = null;
         for (var word : words.subList(1, words.size())) {
             if (!Ascii.toLowerCase(word).startsWith("name=")) {
@@ -240,7 +240,7 @@ final class LibraryLoader {
         if (!(call.at(2) instanceof LuaFunction body)) {
             throw luaError(call, "second argument to " + REGISTER_FUNCTION_NAME + " must be a function");
         }
-        return createFunction(call, name, body, ScriptFlags.DECLARED_EMPTY, null);
+        return createFunction(call, name, body, ScriptFlags.DECLARED_WITHOUT_FLAGS, null);
     }
 
     private FunctionLibrary.Function parseNamedArguments(HostCall call) {
@@ -253,7 +253,7 @@ final class LibraryLoader {
         @Nullable LuaString name = null;
         @Nullable LuaString description = null;
         @Nullable LuaFunction body = null;
-        var flags = ScriptFlags.DECLARED_EMPTY;
+        var flags = ScriptFlags.DECLARED_WITHOUT_FLAGS;
         for (int slot = given.nextOccupiedSlot(-1); slot >= 0; slot = given.nextOccupiedSlot(slot)) {
             if (!(given.keyAt(slot) instanceof LuaString key)) {
                 throw luaError(call, "named argument key given to " + REGISTER_FUNCTION_NAME + " is not a string");
@@ -308,7 +308,7 @@ final class LibraryLoader {
                     call,
                     "flags argument to " + REGISTER_FUNCTION_NAME + " must be a table representing function flags");
         }
-        var flags = ScriptFlags.DECLARED_EMPTY;
+        var flags = ScriptFlags.DECLARED_WITHOUT_FLAGS;
         for (int i = 1; table.get(i) != null; i++) {
             if (!(table.get(i) instanceof LuaString word)) {
                 throw luaError(call, "unknown flag given");

@@ -34,7 +34,7 @@ public final class LibraryStorage implements StoredLibraries {
     }
 
     @Override
-    public boolean hasSourceOnlyLibrary() {
+    public boolean hasUncompiledLibrary() {
         return functions.libraries().stream()
                 .anyMatch(library -> library.functions().isEmpty());
     }

@@ -126,7 +126,7 @@ final class RedisLibrary {
                 return errorTable(run, "Lua redis lib command arguments must be strings or integers");
             }
             running.calls.run(arguments.slices(), count);
-            return running.engine.replyReader.read(run, running.calls.reply());
+            return running.engine.replyReader.read(run, running.calls.commandReply());
         } catch (CommandException e) {
             return LuaReplyReader.errorTable(run, run.newString(e.wireBytes()));
         } finally {
@@ -220,7 +220,7 @@ final class RedisLibrary {
         if (version != 2 && version != 3) {
             throw luaError(call, "RESP version must be 2 or 3.");
         }
-        RunningScript.of(call.run()).calls.reply().setProtocol((int) version);
+        RunningScript.of(call.run()).calls.commandReply().setProtocol((int) version);
     }
 
     private static void setRepl(HostCall call) {
@@ -232,7 +232,7 @@ final class RedisLibrary {
             throw luaError(
                     call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
-        RunningScript.of(call.run()).calls.setPropagating(flags != 0);
+        RunningScript.of(call.run()).calls.setWritesReplicated(flags != 0);
     }
 
     private static void aclCheckCommand(HostCall call) {
@@ -245,7 +245,7 @@ final class RedisLibrary {
             if (!arguments.tryCopyFrom(call)) {
                 throw luaError(call, "redis.acl_check_cmd() command arguments must be strings or integers");
             }
-            call.push(running.calls.mayRun(arguments.slices(), call.argumentCount()));
+            call.push(running.calls.isCommandPermitted(arguments.slices(), call.argumentCount()));
         } catch (CommandException unknown) {
             throw luaError(call, "Invalid command passed to redis.acl_check_cmd()");
         } finally {

@@ -131,7 +131,7 @@ final class RunningScript {
     ///
     /// @throws OffloadException to abort the script
     void abortAndRestartOnWorker() {
-        if (mayMoveToWorker && calls.mayRestart()) {
+        if (mayMoveToWorker && calls.mayRestartScript()) {
             throw OffloadException.INSTANCE;
         }
         commandArguments = truncatedArguments(call);

@@ -82,7 +82,7 @@ final class ScriptEngine {
     /// The error that a script returned as its result; null if it returned something else.
     static @Nullable CommandException errorReply(@Nullable Object result) {
         if (result instanceof LuaTable table && table.get(ERR) instanceof LuaString text) {
-            return CommandException.ofScript(toLatin1(text), isErrorAlreadyCounted(table));
+            return CommandException.fromScriptError(toLatin1(text), isErrorAlreadyCounted(table));
         }
         return null;
     }

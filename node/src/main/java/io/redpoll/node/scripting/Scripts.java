@@ -140,11 +140,11 @@ public final class Scripts implements AutoCloseable {
             if (errorReply != null) {
                 throw errorReply;
             }
-            new LuaReplyWriter(run, call.reply(), calls.reply().protocol()).write(result);
+            new LuaReplyWriter(run, call.reply(), calls.commandReply().protocol()).write(result);
         } catch (LuaError error) {
             ranToEnd = true;
             var text = ScriptEngine.formatUncaughtError(error, name);
-            throw CommandException.ofScript(text, ScriptEngine.isErrorAlreadyCounted(error.value()));
+            throw CommandException.fromScriptError(text, ScriptEngine.isErrorAlreadyCounted(error.value()));
         } catch (LuaStopped stopped) {
             throw script.errorReplyAfterStop();
         } finally {
@@ -169,7 +169,7 @@ public final class Scripts implements AutoCloseable {
     ///
     /// @return a task that must run when the script has ended
     private Runnable registerAsLongCommand(RunningScript script) {
-        var registration = longCommands.begin(script.holdsAllSlots);
+        var registration = longCommands.registerRunningCommand(script.holdsAllSlots);
         var busyTimer =
                 timer.schedule(registration::markOverdue, busyReplyThresholdMs.getAsLong(), TimeUnit.MILLISECONDS);
         return () -> {
@@ -196,7 +196,7 @@ public final class Scripts implements AutoCloseable {
                     : killsFunctions ? CommandException.BUSY_SCRIPT : CommandException.BUSY_FUNCTION;
         }
         if (!killed) {
-            throw CommandException.UNKILLABLE;
+            throw CommandException.SCRIPT_UNKILLABLE;
         }
     }
 

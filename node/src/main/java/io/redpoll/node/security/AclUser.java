@@ -101,7 +101,7 @@ public final class AclUser implements Authorization.UserWithRules {
             return null;
         }
         var transaction = context == Context.MULTI ? call.session().transaction() : null;
-        int database = transaction == null ? call.session().db() : transaction.database();
+        int database = transaction == null ? call.session().db() : transaction.databaseAfterQueuedCommands();
         var matcher = PatternMatcher.beginCheck(call);
         var denial = findDenial(call.command(), call, database, call.keyPositions(), matcher);
         if (denial == null) {

@@ -162,7 +162,7 @@ public final class UserChanges {
                 }
                 checked = users.validateAndNormalize(lines, table);
             } catch (CommandException e) {
-                throw from.unusableFileError(" " + e.reason());
+                throw from.unusableFileError(" " + e.messageWithoutCode());
             }
         }
         long fileBytes = checked.stream()
@@ -205,7 +205,8 @@ public final class UserChanges {
         if (!call.mayBlockSession()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
-        PendingOutcome.await(call, users.heapBytes() + addedBytes, () -> runSerially(change), writeSuccessReply);
+        PendingOutcome.startAndReplyWhenDone(
+                call, users.heapBytes() + addedBytes, () -> runSerially(change), writeSuccessReply);
     }
 
     /// Runs a change after the earlier ones of this node, because only one of several concurrent proposals can win.
@@ -233,7 +234,7 @@ public final class UserChanges {
         try {
             return change.get();
         } catch (CommandException invalid) {
-            return CompletableFuture.<@Nullable String>completedFuture(invalid.reason());
+            return CompletableFuture.<@Nullable String>completedFuture(invalid.messageWithoutCode());
         }
     }
 

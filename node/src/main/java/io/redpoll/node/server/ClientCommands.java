@@ -180,7 +180,7 @@ public final class ClientCommands implements Family {
         }
         var session = sessions.find(call.longAt(2));
         var waiting = session == null ? null : session.currentWait();
-        boolean ended = waiting != null && waiting.unblock(error ? CommandException.UNBLOCKED_BY_CLIENT : null);
+        boolean ended = waiting != null && waiting.tryUnblock(error ? CommandException.UNBLOCKED_BY_CLIENT : null);
         call.reply().integer(ended ? 1 : 0);
     }
 
@@ -229,7 +229,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientStrict(Call call) {
-        call.session().replyDependencies().setStrict(parseOnOff(call));
+        call.session().replyDependencies().setUsesStrictMode(parseOnOff(call));
         call.reply().ok();
     }
 

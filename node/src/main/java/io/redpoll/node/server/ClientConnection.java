@@ -200,8 +200,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.replyQueue = new ReplyQueue(channel, this::onRepliesSent);
         this.requestRunner = requestRunner;
         this.closedConnections = closedConnections;
-        this.session =
-                new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), clock.nowNs(), sessions.budget());
+        this.session = new Session(
+                sessions.nextClientId(), this, new RespWriter(channel.alloc()), clock.nowNs(), sessions.budget());
         this.output = new ClientOutput(channel, session, clock, limits, sessions, replyGate, replyQueue);
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
         this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
@@ -223,12 +223,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             rejectConnection(PROTECTED_MODE_ERROR);
         } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)
                 && sessions.budget().hasRoomForConnection()) {
-            sessions.budget().chargeHeapOrEvict(ClientBudget.SESSION_BYTES);
+            sessions.budget().chargeHeapOrEvict(ClientBudget.BASE_HEAP_BYTES_PER_SESSION);
             sessions.add(session);
             isAdmitted = true;
         } else {
             isOverMaxClients = true;
-            sessions.surplusConnections().add(loop, () -> {
+            sessions.surplusConnections().scheduleRefusal(loop, () -> {
                 if (!session.isClosing() && !isReleased) {
                     rejectConnection(TOO_MANY_CLIENTS_ERROR);
                 }
@@ -237,7 +237,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void rejectConnection(String error) {
-        sessions.countRejection();
+        sessions.countRejectedConnection();
         session.reply().error(error);
         session.markClosing(); // at once, because a request may be read before the connection is closed
         closeAfterReply();
@@ -398,7 +398,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (session.reply().capacity() == 0) {
             session.reply().useBuffer(deferredReplies.lendBuffer(channel.alloc()));
         }
-        session.deliverMessages();
+        session.deliverPushMessages();
         updateReaderLimits();
         var requests = REQUESTS.get();
         long queueBefore = transactionCapacityBytes();
@@ -716,7 +716,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 sessions.budget().countEviction();
             }
             sessions.remove(session);
-            sessions.budget().chargeHeapOrEvict(-ClientBudget.SESSION_BYTES);
+            sessions.budget().chargeHeapOrEvict(-ClientBudget.BASE_HEAP_BYTES_PER_SESSION);
         }
         var waiting = session.currentWait();
         if (waiting != null) {
@@ -887,7 +887,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             if (waiting == null) {
                 resumeRequestsNow();
             } else {
-                waiting.unblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
+                waiting.tryUnblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
             }
         });
     }

@@ -85,10 +85,10 @@ final class ClientFilter {
         call.requireArgumentsFitHeap(2);
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (!options.hasMore(1)) {
+            if (!options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
-            var word = Ascii.toUpperCase(options.current().toString());
+            var word = Ascii.toUpperCase(options.currentArgument().toString());
             if (word.equals("SKIPME")) {
                 skipsCaller = parseYesOrNo(options);
             } else if (word.equals("MAXAGE")) {
@@ -188,7 +188,7 @@ final class ClientFilter {
                 throw CommandException.error(isClientList ? "Invalid client ID" : "client-id should be greater than 0");
             }
             ids.add(id.toLong());
-        } while (options.hasMore(1) && isClientIdArgument(call.at(options.index() + 1)));
+        } while (options.hasArgumentsLeft(1) && isClientIdArgument(call.at(options.argumentIndex() + 1)));
         return session -> ids.contains(session.id());
     }
 
@@ -203,7 +203,8 @@ final class ClientFilter {
                 throw CommandException.error("client-id should be greater than 0");
             }
             excludedIds.add(id.toLong());
-        } while (options.hasMore(1) && call.at(options.index() + 1).isLong());
+        } while (options.hasArgumentsLeft(1)
+                && call.at(options.argumentIndex() + 1).isLong());
         return session -> excludedIds.contains(session.id());
     }
 

@@ -16,7 +16,7 @@ public final class ClientLine {
     public static String format(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
-        var command = session.info().lastCommand();
+        var command = session.info().lastCommandName();
         var tracking = session.subscriptions().tracking();
         long input = connection.inputBytes();
         long free = connection.inputBytesFree();
@@ -35,7 +35,7 @@ public final class ClientLine {
                 + " sub=" + session.subscriptions().channelCount()
                 + " psub=" + session.subscriptions().patternCount()
                 + " ssub=" + session.subscriptions().shardChannelCount()
-                + " multi=" + (transaction != null && transaction.isOpen() ? transaction.commandCount() : -1)
+                + " multi=" + (transaction != null && transaction.isInMulti() ? transaction.commandCount() : -1)
                 + " watch=" + (transaction == null ? 0 : transaction.watchedKeyCount())
                 + " qbuf=" + input
                 + " qbuf-free=" + free
@@ -75,7 +75,7 @@ public final class ClientLine {
         appendFlagIf(flags, 'b', session.isWaiting());
         appendFlagIf(flags, 't', tracking != null);
         appendFlagIf(flags, 'R', tracking != null && tracking.isRedirectBroken());
-        appendFlagIf(flags, 'B', tracking != null && tracking.isBroadcast());
+        appendFlagIf(flags, 'B', tracking != null && tracking.isBroadcastMode());
         appendFlagIf(flags, 'd', transaction != null && transaction.isWatchedKeyTouched());
         appendFlagIf(flags, 'c', session.isClosing());
         appendFlagIf(flags, 'U', session.connection().isUnixSocket());

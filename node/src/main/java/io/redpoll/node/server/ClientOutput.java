@@ -134,7 +134,7 @@ final class ClientOutput {
     /// part of the replication stream.
     private void dropReplyAndCloseReplica(ByteBuf bytes) {
         bytes.release();
-        var command = session.info().lastCommand();
+        var command = session.info().lastCommandName();
         LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
             command == null ? "" : command, session.connection()
         });

@@ -63,7 +63,7 @@ public final class ClientsSection implements InfoSection {
                 .addField("watching_clients", watching)
                 .addField("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
                 .addField("total_watched_keys", watches == null ? 0 : watches.watchedKeyCount())
-                .addField("total_blocking_keys", waits == null ? 0 : waits.keyCount())
-                .addField("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keysFailingWaitersOnDeletion());
+                .addField("total_blocking_keys", waits == null ? 0 : waits.awaitedKeyCount())
+                .addField("total_blocking_keys_on_nokey", waits == null ? 0 : waits.failOnDeletionKeyCount());
     }
 }

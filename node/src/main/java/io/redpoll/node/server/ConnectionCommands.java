@@ -153,16 +153,16 @@ public final class ConnectionCommands implements Family {
         int userAt = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("AUTH") && options.hasMore(2)) {
-                userAt = options.index() + 1;
+            if (options.is("AUTH") && options.hasArgumentsLeft(2)) {
+                userAt = options.argumentIndex() + 1;
                 call.markSecret(userAt);
                 call.markSecret(userAt + 1);
                 options.value();
                 options.value();
-            } else if (options.is("SETNAME") && options.hasMore(1)) {
+            } else if (options.is("SETNAME") && options.hasArgumentsLeft(1)) {
                 name = ClientNames.requireValid(options.value());
             } else {
-                throw CommandException.error("Syntax error in HELLO option '" + options.current() + "'");
+                throw CommandException.error("Syntax error in HELLO option '" + options.currentArgument() + "'");
             }
         }
         if (userAt > 0) {

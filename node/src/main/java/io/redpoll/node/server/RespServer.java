@@ -86,7 +86,7 @@ public final class RespServer implements AutoCloseable {
             enableKeepAlive(channel);
             handshakes.startHandshake(channel);
         };
-        var sockets = new AcceptedSockets(sessions::countRejection);
+        var sockets = new AcceptedSockets(sessions::countRejectedConnection);
         this.listeners = new Listeners(acceptor, loops, sockets, "port", plain);
         this.tlsListeners = new Listeners(acceptor, loops, sockets, "tls-port", encrypted);
         this.externalListeners =

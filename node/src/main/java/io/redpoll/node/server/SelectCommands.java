@@ -43,7 +43,7 @@ public final class SelectCommands implements Family {
         if (index < 0 || index >= keyspace.databaseCount()) {
             throw DB_INDEX_OUT_OF_RANGE;
         }
-        call.useDatabase(index);
+        call.requireRoomForDatabase(index);
         call.session().selectDb(index);
         call.reply().ok();
     }

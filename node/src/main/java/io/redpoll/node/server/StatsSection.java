@@ -97,7 +97,7 @@ public final class StatsSection implements InfoSection {
                 now.fullSyncs() - before.fullSyncs(),
                 now.partialSyncs() - before.partialSyncs(),
                 now.refusedPartialSyncs() - before.refusedPartialSyncs());
-        to.addField("total_connections_received", sessions.acceptedCount())
+        to.addField("total_connections_received", sessions.acceptedConnectionCount())
                 .addField("total_commands_processed", counters.sumOverEventLoops(loop -> loop.processedCommands))
                 .addField("instantaneous_ops_per_sec", commandRate.ratePerSecond())
                 .addField("total_net_input_bytes", sessions.bytesReceived())
@@ -108,7 +108,7 @@ public final class StatsSection implements InfoSection {
                 .addField("instantaneous_output_kbps", outputByteRate.ratePerSecond() / 1024.0, 2)
                 .addField("instantaneous_input_repl_kbps", 0, 2)
                 .addField("instantaneous_output_repl_kbps", 0, 2)
-                .addField("rejected_connections", sessions.rejectedCount())
+                .addField("rejected_connections", sessions.rejectedConnectionCount())
                 .addField("sync_full", synchronizations.fullSyncs())
                 .addField("sync_partial_ok", synchronizations.partialSyncs())
                 .addField("sync_partial_err", synchronizations.refusedPartialSyncs())

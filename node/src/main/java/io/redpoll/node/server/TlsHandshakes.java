@@ -130,7 +130,7 @@ final class TlsHandshakes {
         var limit = new HandshakeLimit(RECEIVED_BYTES_MAX, receivedBytes -> {
             boolean fits = tryRaiseHeapCharge(channel, handshakeHeapBytes(isNative, receivedBytes));
             if (!fits) {
-                sessions.countRejection();
+                sessions.countRejectedConnection();
             }
             return fits;
         });
@@ -275,7 +275,7 @@ final class TlsHandshakes {
 
     /// Closes a connection without a reply, as Redis does, because no error can be sent before the handshake.
     private void reject(Channel channel) {
-        sessions.countRejection();
+        sessions.countRejectedConnection();
         channel.close();
     }
 

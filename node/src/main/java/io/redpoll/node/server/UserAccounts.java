@@ -109,7 +109,7 @@ public final class UserAccounts implements AutoCloseable {
                 }
             }
         } catch (CommandException e) {
-            throw new IOException("Cannot load the users: " + e.reason(), e);
+            throw new IOException("Cannot load the users: " + e.messageWithoutCode(), e);
         }
         config.addRewriteCheck(next -> requireUsersValidAtRestart(AclConfig.of(next), table));
     }
@@ -123,7 +123,7 @@ public final class UserAccounts implements AutoCloseable {
             users.requireValidWithAllChannels(
                     aclFile == null ? Users.toLatin1Lines(next.userRuleLines()) : aclFile.readUserLines(), table);
         } catch (CommandException e) {
-            throw ConfigRewrite.wouldNotStartError(e.reason());
+            throw ConfigRewrite.wouldNotStartError(e.messageWithoutCode());
         }
     }
 

@@ -36,16 +36,16 @@ public final class ClientBudget {
     private static final Logger LOG = Logger.getLogger(ClientBudget.class.getName());
 
     /// The approximate heap memory that an idle connection needs.
-    public static final int SESSION_BYTES = 2048;
+    public static final int BASE_HEAP_BYTES_PER_SESSION = 2048;
 
     /// The rest of the clients' share is for those that are being closed, and still hold their memory.
-    private static final long HEAP_BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 5 * 4;
+    private static final long CLIENT_HEAP_BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 5 * 4;
 
     /// How many connections fit into the heap, if a tenth is left for what they keep.
-    public static final int CONNECTIONS_MAX = (int) (HEAP_BYTES_MAX / 10 * 9 / SESSION_BYTES);
+    public static final int CONNECTIONS_MAX = (int) (CLIENT_HEAP_BYTES_MAX / 10 * 9 / BASE_HEAP_BYTES_PER_SESSION);
 
     /// A busy connection keeps a few KB of heap without a charge. The heap's reserve has room for this many.
-    private static final int CONNECTIONS_IN_HEAP_RESERVE_MAX = 1_000;
+    private static final int HEAP_CHECK_CONNECTION_THRESHOLD = 1_000;
 
     /// The approximate heap memory of a buffer in a queue, however small the buffer is.
     private static final int HEAP_BYTES_PER_BUFFER = 256;
@@ -54,16 +54,16 @@ public final class ClientBudget {
     private static final int GROWTH_BETWEEN_CHECKS_BYTES_MAX = 1 << 20;
 
     /// The kernel's objects for this many connections fit into the margin above the ceiling.
-    private static final int CONNECTIONS_WHEN_EXHAUSTED_MAX = 1_000;
+    private static final int CONNECTIONS_AT_LOW_MEMORY_MAX = 1_000;
 
     /// Such a reply is checked only if it stays in the buffers: see [#onBuffersGrown(Session, long)].
     private static final int SHORT_REPLY_BYTES_MAX = 16 << 10;
 
     /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
-    static final int EMERGENCY_EXCESS_BYTES = 4 << 20;
+    static final int BYTES_OVER_MEMORY_CEILING_MAX = 4 << 20;
 
     /// The margin above the ceiling has room for the partly used pages of this many clients' buffers.
-    private static final int BUFFER_HOLDERS_WHEN_EXHAUSTED_MAX = 128;
+    private static final int BUFFER_HOLDERS_AT_LOW_MEMORY_MAX = 128;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. It is enough for one read, and that of all replicas fits into the margin of the ceiling.
@@ -76,7 +76,7 @@ public final class ClientBudget {
     private static final long MACHINE_MEMORY_BYTES =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
 
-    private static final long BUFFER_BYTES_MIN = 256L << 20;
+    private static final long BUFFER_LIMIT_BYTES_MIN = 256L << 20;
     private static final ProcessMemoryLimit PROCESS_MEMORY_LIMIT = ProcessMemoryLimit.ofProcess();
 
     /// The limits for the memory of all clients together; read at each use.
@@ -87,8 +87,8 @@ public final class ClientBudget {
         }
 
         /// The limit for heap memory, in bytes.
-        default long clientHeapMax() {
-            return HEAP_BYTES_MAX;
+        default long clientHeapBytesMax() {
+            return CLIENT_HEAP_BYTES_MAX;
         }
 
         /// See [MeasuredHeap#pollExhaustion()].
@@ -109,20 +109,20 @@ public final class ClientBudget {
             if (PROCESS_MEMORY_LIMIT.limitBytes() > 0) {
                 return PROCESS_MEMORY_LIMIT.bufferBudgetBytes();
             }
-            long machineShare = Math.max(BUFFER_BYTES_MIN, (MACHINE_MEMORY_BYTES - dataBytes) / 2);
-            long ceiling = MemoryCeiling.PROCESS.bytes();
-            return ceiling == 0 ? machineShare : Math.min(machineShare, ceiling);
+            long machineShareBytes = Math.max(BUFFER_LIMIT_BYTES_MIN, (MACHINE_MEMORY_BYTES - dataBytes) / 2);
+            long ceilingBytes = MemoryCeiling.PROCESS.bytes();
+            return ceilingBytes == 0 ? machineShareBytes : Math.min(machineShareBytes, ceilingBytes);
         }
     }
 
-    private record Holder(Session session, long bytes) {}
+    private record Holder(Session session, long heldBytes) {}
 
-    private static final Comparator<Holder> BY_SIZE = Comparator.comparingLong(Holder::bytes);
+    private static final Comparator<Holder> BY_HELD_BYTES = Comparator.comparingLong(Holder::heldBytes);
 
     private final Limits limits;
 
     /// The connected clients by id. The budget removes those that it closes.
-    private final Map<Long, Session> sessions;
+    private final Map<Long, Session> sessionsById;
 
     private final LongAdder evictionCount = new LongAdder();
 
@@ -138,9 +138,9 @@ public final class ClientBudget {
 
     private final AtomicLong bufferGrowthSinceCheckBytes = new AtomicLong();
 
-    ClientBudget(Limits limits, Map<Long, Session> sessions) {
+    ClientBudget(Limits limits, Map<Long, Session> sessionsById) {
         this.limits = limits;
-        this.sessions = sessions;
+        this.sessionsById = sessionsById;
     }
 
     /// The approximate bytes that a client holds, in the heap and in buffers. May be slightly out of date.
@@ -153,13 +153,13 @@ public final class ClientBudget {
     private static long bytesWithoutOutput(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
-        var waiting = session.currentWait();
-        return SESSION_BYTES
+        var currentWait = session.currentWait();
+        return BASE_HEAP_BYTES_PER_SESSION
                 + session.chargedHeapBytes()
                 + connection.inputBytes()
                 + connection.inputBytesFree()
                 + (transaction == null ? 0 : transaction.queueCapacityBytes())
-                + (waiting == null ? 0 : waiting.retainedBytes());
+                + (currentWait == null ? 0 : currentWait.retainedBytes());
     }
 
     /// The bytes of a client that count towards the limits. As in Redis, replicas do not count, unless they send more
@@ -168,9 +168,9 @@ public final class ClientBudget {
         if (!session.isReplica()) {
             return bytesHeldBy(session);
         }
-        long bytes = bytesWithoutOutput(session)
+        long countedBytes = bytesWithoutOutput(session)
                 + Math.max(0, session.connection().outputCapacity() - REPLICATION_OUTPUT_BYTES_MAX);
-        return bytes > UNCOUNTED_REPLICA_BYTES_MAX ? bytes : 0;
+        return countedBytes > UNCOUNTED_REPLICA_BYTES_MAX ? countedBytes : 0;
     }
 
     /// Adds heap memory to a session's count.
@@ -180,10 +180,10 @@ public final class ClientBudget {
     /// @throws CommandException if there is no room and no other client holds more; nothing is counted then
     synchronized long chargeSessionHeap(Session session, long bytes) {
         if (bytes > 0) {
-            long max = limits.clientHeapMax();
-            long excess = heapAccount.usedBytes() + bytes - max;
-            if (!tryEvictLargerClients(session, bytes, excess, ClientBudget::heapBytes)
-                    || heapAccount.usedBytes() + bytes > max + max / 4
+            long heapBytesMax = limits.clientHeapBytesMax();
+            long excessBytes = heapAccount.usedBytes() + bytes - heapBytesMax;
+            if (!tryEvictLargerClients(session, bytes, excessBytes, ClientBudget::heapBytes)
+                    || heapAccount.usedBytes() + bytes > heapBytesMax + heapBytesMax / 4
                     || !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + bytes, bytes)) {
                 throw CommandException.CLIENT_HOLDS_TOO_MUCH_MEMORY;
             }
@@ -197,13 +197,14 @@ public final class ClientBudget {
     }
 
     boolean isHeapHalfFull() {
-        return heapAccount.usedBytes() > limits.clientHeapMax() / 2;
+        return heapAccount.usedBytes() > limits.clientHeapBytesMax() / 2;
     }
 
     /// Whether the process and its heap really have room for another connection.
     public boolean hasRoomForConnection() {
-        return (sessions.size() < CONNECTIONS_WHEN_EXHAUSTED_MAX || !MemoryCeiling.PROCESS.isExhausted())
-                && MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + SESSION_BYTES, SESSION_BYTES);
+        return (sessionsById.size() < CONNECTIONS_AT_LOW_MEMORY_MAX || !MemoryCeiling.PROCESS.isExhausted())
+                && MeasuredHeap.allowsGrowth(
+                        heapAccount.usedBytes() + BASE_HEAP_BYTES_PER_SESSION, BASE_HEAP_BYTES_PER_SESSION);
     }
 
     /// Counts heap memory that cannot be refused: a connection, or messages in a [Mailbox]. Above the limit, the
@@ -216,8 +217,8 @@ public final class ClientBudget {
             return;
         }
         long usedBytes = heapAccount.usedBytes();
-        if (usedBytes > limits.clientHeapMax()) {
-            makeRoomInHeap(limits.clientHeapMax());
+        if (usedBytes > limits.clientHeapBytesMax()) {
+            makeRoomInHeap(limits.clientHeapBytesMax());
         } else if (!MeasuredHeap.allowsGrowth(usedBytes, bytes)) {
             makeRoomInHeap(usedBytes - bytes);
         }
@@ -241,36 +242,37 @@ public final class ClientBudget {
 
     /// Whether a client's reply may grow to the given size. May close other clients to make room. Safe for any thread.
     ///
-    /// @param bytes the new size of the reply
-    public boolean tryMakeRoomForReply(Session session, long bytes) {
-        long buffers = bufferBytes() + bytes;
+    /// @param replyBytes the new size of the reply
+    public boolean tryMakeRoomForReply(Session session, long replyBytes) {
+        long bufferBytesWithReply = processBufferBytes() + replyBytes;
 
-        long maxmemoryClients = session.options().isNoEvict() ? 0 : limits.clientMemoryMax();
-        boolean exceedsMaxmemoryClients = maxmemoryClients > 0 && buffers > maxmemoryClients;
-        if ((bytes <= SHORT_REPLY_BYTES_MAX || hasRoomForBuffers(bytes)) && !exceedsMaxmemoryClients) {
+        long clientMemoryBytesMax = session.options().isNoEvict() ? 0 : limits.clientMemoryMax();
+        boolean exceedsMaxmemoryClients = clientMemoryBytesMax > 0 && bufferBytesWithReply > clientMemoryBytesMax;
+        if ((replyBytes <= SHORT_REPLY_BYTES_MAX || hasRoomForBuffers(replyBytes)) && !exceedsMaxmemoryClients) {
             return true;
         }
         synchronized (this) {
             // Snapshots and replicas use buffers, too. No client is closed because of that memory.
-            long clientBytes = Math.min(buffers - bytes, totalCountedBytes());
-            return (bytes <= SHORT_REPLY_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_EXCESS_BYTES))
+            long clientBytes = Math.min(bufferBytesWithReply - replyBytes, totalBytesTowardsLimits());
+            return (replyBytes <= SHORT_REPLY_BYTES_MAX
+                            || MemoryCeiling.PROCESS.hasRoom(replyBytes - BYTES_OVER_MEMORY_CEILING_MAX))
                     && tryEvictLargerClients(
                             session,
-                            bytes,
-                            clientBytes + bytes - effectiveBufferBytesMax(clientBytes),
+                            replyBytes,
+                            clientBytes + replyBytes - effectiveBufferBytesMax(clientBytes),
                             ClientBudget::bytesCountedTowardsLimits)
                     && (!exceedsMaxmemoryClients
                             || tryEvictLargerClients(
                                     session,
-                                    bytes,
-                                    totalCountedBytes() + bytes - maxmemoryClients,
+                                    replyBytes,
+                                    totalBytesTowardsLimits() + replyBytes - clientMemoryBytesMax,
                                     ClientBudget::evictableBytes));
         }
     }
 
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
     boolean hasRoomForBuffers(long bytes) {
-        return bufferBytes() + bytes <= limits.clientBuffersMax()
+        return processBufferBytes() + bytes <= limits.clientBuffersMax()
                 && bytes <= MemoryCeiling.PROCESS.unreservedRoomBytes();
     }
 
@@ -278,30 +280,33 @@ public final class ClientBudget {
     /// nothing are not closed for that.
     private long effectiveBufferBytesMax(long usedBytes) {
         var ceiling = MemoryCeiling.PROCESS;
-        long max = limits.clientBuffersMax();
-        long min = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.size());
-        return Math.clamp(usedBytes + ceiling.unreservedRoomBytes() - ceiling.bytes() / 16, min, max);
+        long upperLimitBytes = limits.clientBuffersMax();
+        long lowerLimitBytes = Math.min(
+                upperLimitBytes, upperLimitBytes / 8 + (long) BASE_HEAP_BYTES_PER_SESSION * sessionsById.size());
+        return Math.clamp(
+                usedBytes + ceiling.unreservedRoomBytes() - ceiling.bytes() / 16, lowerLimitBytes, upperLimitBytes);
     }
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
-    public void onBuffersGrown(Session session, long bytes) {
-        if (bufferGrowthSinceCheckBytes.addAndGet(HEAP_BYTES_PER_BUFFER + bytes) > GROWTH_BETWEEN_CHECKS_BYTES_MAX) {
+    public void onBuffersGrown(Session session, long addedBytes) {
+        if (bufferGrowthSinceCheckBytes.addAndGet(HEAP_BYTES_PER_BUFFER + addedBytes)
+                > GROWTH_BETWEEN_CHECKS_BYTES_MAX) {
             bufferGrowthSinceCheckBytes.set(0);
             enforceBufferLimit();
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES)
-                && bytesCountedTowardsLimits(session) > 8 * SESSION_BYTES) {
+        if (!MemoryCeiling.PROCESS.hasRoom(-BYTES_OVER_MEMORY_CEILING_MAX)
+                && bytesCountedTowardsLimits(session) > 8 * BASE_HEAP_BYTES_PER_SESSION) {
             evict(session);
         }
     }
 
     /// The buffers of the whole process.
-    private static long bufferBytes() {
+    private static long processBufferBytes() {
         return PlatformDependent.usedDirectMemory() + SwappedBuffer.totalCapacityBytes();
     }
 
-    private long totalCountedBytes() {
-        return sessions.values().stream()
+    private long totalBytesTowardsLimits() {
+        return sessionsById.values().stream()
                 .mapToLong(ClientBudget::bytesCountedTowardsLimits)
                 .sum();
     }
@@ -323,30 +328,30 @@ public final class ClientBudget {
         if (heldBytesByClosingSession.containsKey(session)) {
             return false;
         }
-        long missing = excessBytes
+        long bytesStillToFree = excessBytes
                 - heldBytesByClosingSession.keySet().stream()
                         .mapToLong(bytesOfSession)
                         .sum();
-        while (missing > 0) {
+        while (bytesStillToFree > 0) {
             var largest = largestMemoryHolder(bytesOfSession);
-            if (largest == null || largest.bytes() <= bytesOfSession.applyAsLong(session) + wantedBytes) {
+            if (largest == null || largest.heldBytes() <= bytesOfSession.applyAsLong(session) + wantedBytes) {
                 return false;
             }
             evict(largest);
-            missing -= largest.bytes();
+            bytesStillToFree -= largest.heldBytes();
         }
         return true;
     }
 
     private Stream<Holder> memoryHolders(ToLongFunction<Session> bytesOfSession) {
-        return sessions.values().stream().map(session -> new Holder(session, bytesOfSession.applyAsLong(session)));
+        return sessionsById.values().stream().map(session -> new Holder(session, bytesOfSession.applyAsLong(session)));
     }
 
     private @Nullable Holder largestMemoryHolder(ToLongFunction<Session> bytesOfSession) {
         Holder largest = null;
-        for (var session : sessions.values()) {
+        for (var session : sessionsById.values()) {
             long bytes = bytesOfSession.applyAsLong(session);
-            if (bytes > 0 && (largest == null || bytes > largest.bytes())) {
+            if (bytes > 0 && (largest == null || bytes > largest.heldBytes())) {
                 largest = new Holder(session, bytes);
             }
         }
@@ -355,22 +360,22 @@ public final class ClientBudget {
 
     /// Closes the clients that hold most, until the total is below the limit. Called periodically.
     public void enforceLimits() {
-        long configured = limits.clientMemoryMax();
-        if (configured > 0) {
-            evictLargestClients(configured, false);
+        long clientMemoryBytesMax = limits.clientMemoryMax();
+        if (clientMemoryBytesMax > 0) {
+            evictLargestClients(clientMemoryBytesMax, false);
         }
         enforceBufferLimit();
     }
 
     private void enforceBufferLimit() {
         if (!hasRoomForBuffers(0) || MemoryCeiling.PROCESS.isNearCeiling()) {
-            evictLargestClients(effectiveBufferBytesMax(totalCountedBytes()), true);
+            evictLargestClients(effectiveBufferBytesMax(totalBytesTowardsLimits()), true);
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES)) {
-            evictClientsIfBuffersPinTooMuch();
+        if (!MemoryCeiling.PROCESS.hasRoom(-BYTES_OVER_MEMORY_CEILING_MAX)) {
+            evictBufferHoldersIfOverLimit();
         }
         SocketEviction.evictIfNeeded();
-        if (sessions.size() > CONNECTIONS_IN_HEAP_RESERVE_MAX) {
+        if (sessionsById.size() > HEAP_CHECK_CONNECTION_THRESHOLD) {
             evictClientsIfHeapIsExhausted();
         }
     }
@@ -380,55 +385,55 @@ public final class ClientBudget {
     private synchronized void evictClientsIfHeapIsExhausted() {
         if (limits.pollHeapExhaustion()) {
             memoryHolders(ClientBudget::bytesCountedTowardsLimits)
-                    .sorted(BY_SIZE.reversed())
-                    .limit(sessions.size() / 8)
+                    .sorted(BY_HELD_BYTES.reversed())
+                    .limit(sessionsById.size() / 8)
                     .forEach(this::evict);
         }
     }
 
     /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
-    private synchronized void evictClientsIfBuffersPinTooMuch() {
+    private synchronized void evictBufferHoldersIfOverLimit() {
         var holders = memoryHolders(ClientBudget::bytesCountedTowardsLimits)
-                .filter(holder ->
-                        holder.bytes() > SESSION_BYTES + holder.session().chargedHeapBytes())
+                .filter(holder -> holder.heldBytes()
+                        > BASE_HEAP_BYTES_PER_SESSION + holder.session().chargedHeapBytes())
                 .toList();
         boolean isExhausted = MemoryCeiling.PROCESS.isExhausted();
         // The data may have taken three quarters of the memory for buffers.
         long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
-        if (bufferBytes() > bytesMax || (isExhausted && holders.size() > BUFFER_HOLDERS_WHEN_EXHAUSTED_MAX)) {
+        if (processBufferBytes() > bytesMax || (isExhausted && holders.size() > BUFFER_HOLDERS_AT_LOW_MEMORY_MAX)) {
             holders.forEach(this::evict);
         }
     }
 
     /// Closes the clients that use the most memory, until the total is within `bytesMax`. As in Redis, replicas
     /// normally do not count.
-    private synchronized void evictLargestClients(long bytesMax, boolean includesNoEvict) {
-        long total = 0;
+    private synchronized void evictLargestClients(long bytesMax, boolean includesNoEvictClients) {
+        long totalBytes = 0;
         var candidates = new ArrayList<Holder>();
-        for (var session : sessions.values()) {
+        for (var session : sessionsById.values()) {
             long bytes = bytesCountedTowardsLimits(session);
-            total += bytes;
-            if (bytes > 0 && (includesNoEvict || !session.options().isNoEvict())) {
+            totalBytes += bytes;
+            if (bytes > 0 && (includesNoEvictClients || !session.options().isNoEvict())) {
                 candidates.add(new Holder(session, bytes));
             }
         }
-        if (total <= bytesMax) {
+        if (totalBytes <= bytesMax) {
             return;
         }
-        candidates.sort(BY_SIZE.reversed());
-        for (var next : candidates) {
-            if (total <= bytesMax) {
+        candidates.sort(BY_HELD_BYTES.reversed());
+        for (var candidate : candidates) {
+            if (totalBytes <= bytesMax) {
                 return;
             }
-            evict(next);
-            total -= next.bytes();
+            evict(candidate);
+            totalBytes -= candidate.heldBytes();
         }
     }
 
     /// Closes a client for whose messages [#tryMakeRoomForReply(Session, long)] has found no room.
     synchronized void evict(Session session) {
-        if (sessions.get(session.id()) == session) {
+        if (sessionsById.get(session.id()) == session) {
             evict(new Holder(session, bytesHeldBy(session)));
         }
         session.mailbox().discardMessages();
@@ -439,13 +444,13 @@ public final class ClientBudget {
         LOG.log(
                 Level.WARNING,
                 "Closing {0}: clients use too much memory (maxmemory-clients), and this one uses the most: {1} bytes",
-                new Object[] {session.connection(), Long.toString(holder.bytes())});
+                new Object[] {session.connection(), Long.toString(holder.heldBytes())});
         long heldBytes = session.chargedHeapBytes();
         if (heldBytesByClosingSession.putIfAbsent(session, heldBytes) == null) {
             bytesHeldByClosingSessions += heldBytes;
         }
         countEviction();
-        sessions.remove(session.id());
+        sessionsById.remove(session.id());
         session.kill();
     }
 

@@ -10,22 +10,22 @@ import org.jspecify.annotations.Nullable;
 public final class ClientInfo {
     private static final byte[] NO_NAME = {};
 
-    private final long createdNs;
+    private final long createdAtNs;
     private long lastActiveNs;
-    private @Nullable String lastCommand;
+    private @Nullable String lastCommandName;
     private long commandCount;
     private byte[] name = NO_NAME;
     private byte[] libraryName = NO_NAME;
     private byte[] libraryVersion = NO_NAME;
 
     ClientInfo(long nowNs) {
-        createdNs = nowNs;
+        createdAtNs = nowNs;
         lastActiveNs = nowNs;
     }
 
     /// For how long the client has been connected.
     public long ageSeconds() {
-        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdNs);
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdAtNs);
     }
 
     /// When the client last sent something or its blocked command ended, by the monotonic clock.
@@ -43,8 +43,8 @@ public final class ClientInfo {
     }
 
     /// The full name of the last command; null before the first one.
-    public @Nullable String lastCommand() {
-        return lastCommand;
+    public @Nullable String lastCommandName() {
+        return lastCommandName;
     }
 
     /// Number of commands that the client has called.
@@ -53,9 +53,9 @@ public final class ClientInfo {
     }
 
     /// Counts a command, and notes it as the last one.
-    public void countCommand(String commandName) {
+    public void recordCommand(String commandName) {
         commandCount++;
-        lastCommand = commandName;
+        lastCommandName = commandName;
     }
 
     /// The name from CLIENT SETNAME; empty if none was set.
@@ -87,7 +87,7 @@ public final class ClientInfo {
         name = NO_NAME;
     }
 
-    void clearAllNames() {
+    void clearNameAndLibraryInfo() {
         name = NO_NAME;
         libraryName = NO_NAME;
         libraryVersion = NO_NAME;

@@ -21,7 +21,7 @@ public final class ClientOptions {
     private boolean isNoEvict;
     private boolean isNoTouch;
     private boolean isImportSource;
-    private boolean isLimitedToMovedSlots;
+    private boolean isLimitedToMovedAwaySlots;
     private boolean followsRedirects;
     private ReplyMode replyMode = ReplyMode.ON;
 
@@ -90,12 +90,12 @@ public final class ClientOptions {
     }
 
     /// Whether its commands may use only slots that have moved to another shard.
-    public boolean isLimitedToMovedSlots() {
-        return isLimitedToMovedSlots;
+    public boolean isLimitedToMovedAwaySlots() {
+        return isLimitedToMovedAwaySlots;
     }
 
-    public void limitToMovedSlots() {
-        isLimitedToMovedSlots = true;
+    public void limitToMovedAwaySlots() {
+        isLimitedToMovedAwaySlots = true;
     }
 
     /// Whether the client has declared with CLIENT CAPA that it understands redirects outside a cluster.
@@ -116,11 +116,11 @@ public final class ClientOptions {
     }
 
     /// Copies the options that decide how a command runs.
-    void copyFrom(ClientOptions client) {
-        isReadonly = client.isReadonly;
-        setAsking(client.isAsking);
-        isNoTouch = client.isNoTouch;
-        isImportSource = client.isImportSource;
+    void copyFrom(ClientOptions clientOptions) {
+        isReadonly = clientOptions.isReadonly;
+        setAsking(clientOptions.isAsking);
+        isNoTouch = clientOptions.isNoTouch;
+        isImportSource = clientOptions.isImportSource;
     }
 
     void reset() {

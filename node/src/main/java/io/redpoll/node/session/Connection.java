@@ -57,7 +57,7 @@ public interface Connection {
     }
 
     /// Whether a reply may have this many bytes. If not, the connection is closed. From any thread.
-    default boolean acceptReplyOrClose(long bytes) {
+    default boolean acceptReplyOrClose(long replyBytes) {
         return true;
     }
 

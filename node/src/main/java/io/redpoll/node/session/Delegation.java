@@ -10,7 +10,7 @@ public final class Delegation {
     private final Session session;
 
     /// Null unless the session is offloaded.
-    private @Nullable Session offloadedFrom;
+    private @Nullable Session offloadingClient;
 
     /// The session whose limits apply to the replies; null if it is [#clientSession()].
     private @Nullable Session replyRecipient;
@@ -24,30 +24,30 @@ public final class Delegation {
     /// Marks the session as one that runs a client's command on another thread.
     ///
     /// @param tracksReads whether the keys that the command reads count as cached by the client (CLIENT TRACKING)
-    public void markOffloadedFrom(Session client, boolean tracksReads) {
-        offloadedFrom = client;
+    public void markOffloadedFrom(Session clientSession, boolean tracksReads) {
+        offloadingClient = clientSession;
         tracksReadKeys = tracksReads;
     }
 
     /// For a script or a retry: makes the replies to its commands count towards the limits of the calling client.
-    public void chargeRepliesTo(Session caller) {
-        replyRecipient = caller.delegation().clientSession();
+    public void chargeRepliesTo(Session callingSession) {
+        replyRecipient = callingSession.delegation().clientSession();
     }
 
     /// The client's session if the session is offloaded, otherwise the session itself.
     public Session clientSession() {
-        var client = offloadedFrom;
+        var client = offloadingClient;
         return client == null ? session : client;
     }
 
     /// The session that has sent the command, even if a script or another thread runs it.
     public Session originSession() {
-        var origin = replyRecipient;
-        return origin == null ? clientSession() : origin;
+        var recipientSession = replyRecipient;
+        return recipientSession == null ? clientSession() : recipientSession;
     }
 
     boolean isOffloaded() {
-        return offloadedFrom != null;
+        return offloadingClient != null;
     }
 
     /// Valid only if the session is offloaded.

@@ -11,21 +11,21 @@ public class DiscardingConnection implements Connection {
     /// The connection of commands in scripts. MONITOR shows its address as `lua`.
     public static final DiscardingConnection FOR_SCRIPTS = new DiscardingConnection("lua");
 
-    private final String address;
+    private final String displayedAddress;
 
-    /// @param address the text to report as both the local and the remote address
-    public DiscardingConnection(String address) {
-        this.address = address;
+    /// @param displayedAddress the text to report as both the local and the remote address
+    public DiscardingConnection(String displayedAddress) {
+        this.displayedAddress = displayedAddress;
     }
 
     @Override
     public String remoteAddress() {
-        return address;
+        return displayedAddress;
     }
 
     @Override
     public String localAddress() {
-        return address;
+        return displayedAddress;
     }
 
     @Override

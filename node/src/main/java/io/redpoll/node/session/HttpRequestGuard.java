@@ -17,7 +17,7 @@ public final class HttpRequestGuard {
     ///
     /// @param commandName the name of the unknown command that the client sent
     /// @return whether the connection was closed
-    public static boolean closeIfHttp(Slice commandName, Session session) {
+    public static boolean closeIfHttpRequest(Slice commandName, Session session) {
         if (session.caller() != Caller.CLIENT || (!commandName.is("POST") && !commandName.is("Host:"))) {
             return false;
         }

@@ -7,35 +7,35 @@ import java.util.List;
 /// Each CLIENT TRACKING ON creates a new object. Any thread may read it. Only the session's thread changes it, except
 /// through [#markRedirectBroken()].
 public final class KeyTracking {
-    private final boolean isBroadcast;
+    private final boolean isBroadcastMode;
     private final boolean isOptIn;
     private final boolean isOptOut;
-    private final boolean isNoLoop;
+    private final boolean skipsOwnWrites;
     private final long redirectClientId;
-    private final List<byte[]> prefixes;
+    private final List<byte[]> keyPrefixes;
     private boolean hasCachingFlag;
     private volatile boolean isRedirectBroken;
 
     /// @param redirectClientId id of the session that is notified instead; 0 for none
-    /// @param prefixes the key prefixes to track in broadcast mode, sorted bytewise
+    /// @param keyPrefixes the key prefixes to track in broadcast mode, sorted bytewise
     public KeyTracking(
-            boolean isBroadcast,
+            boolean isBroadcastMode,
             boolean isOptIn,
             boolean isOptOut,
-            boolean isNoLoop,
+            boolean skipsOwnWrites,
             long redirectClientId,
-            List<byte[]> prefixes) {
-        this.isBroadcast = isBroadcast;
+            List<byte[]> keyPrefixes) {
+        this.isBroadcastMode = isBroadcastMode;
         this.isOptIn = isOptIn;
         this.isOptOut = isOptOut;
-        this.isNoLoop = isNoLoop;
+        this.skipsOwnWrites = skipsOwnWrites;
         this.redirectClientId = redirectClientId;
-        this.prefixes = List.copyOf(prefixes);
+        this.keyPrefixes = List.copyOf(keyPrefixes);
     }
 
     /// Whether it is notified of every key with one of its prefixes, whether or not it read the key.
-    public boolean isBroadcast() {
-        return isBroadcast;
+    public boolean isBroadcastMode() {
+        return isBroadcastMode;
     }
 
     /// Whether only keys that are read after CLIENT CACHING YES count as cached.
@@ -49,8 +49,8 @@ public final class KeyTracking {
     }
 
     /// Whether it is not notified of its own changes.
-    public boolean isNoLoop() {
-        return isNoLoop;
+    public boolean skipsOwnWrites() {
+        return skipsOwnWrites;
     }
 
     /// Id of the session that is notified instead; 0 for none.
@@ -59,8 +59,8 @@ public final class KeyTracking {
     }
 
     /// The key prefixes to track in broadcast mode, sorted bytewise. The caller must not change them.
-    public List<byte[]> prefixes() {
-        return prefixes;
+    public List<byte[]> keyPrefixes() {
+        return keyPrefixes;
     }
 
     /// Whether CLIENT CACHING was sent for the command, or the transaction, that follows.
@@ -74,7 +74,7 @@ public final class KeyTracking {
 
     /// Whether keys that the session reads now count as cached.
     public boolean tracksReadKeys() {
-        return !isBroadcast && (!isOptIn || hasCachingFlag) && (!isOptOut || !hasCachingFlag);
+        return !isBroadcastMode && (!isOptIn || hasCachingFlag) && (!isOptOut || !hasCachingFlag);
     }
 
     /// Whether the session that is to be notified has disconnected.

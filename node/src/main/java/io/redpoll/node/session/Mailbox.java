@@ -29,16 +29,16 @@ public final class Mailbox {
     private static final Logger LOG = Logger.getLogger(Mailbox.class.getName());
 
     /// The most bytes that are sent together, which limits the size of a buffer.
-    private static final int CHUNK_BYTES = 256 * 1024;
+    private static final int SEND_CHUNK_BYTES = 256 * 1024;
 
     /// If more bytes than this are waiting, a single summary may replace many messages.
-    private static final int SUMMARY_THRESHOLD_BYTES = 4 << 20;
+    private static final int QUEUED_BYTES_BEFORE_SUMMARY = 4 << 20;
 
     /// The threshold while the heap for clients is half full. Otherwise one write could close thousands of them.
     private static final int LOW_HEAP_SUMMARY_THRESHOLD_BYTES = 1 << 10;
 
     /// The same threshold for output that the client has not read yet. It is higher because that may be one long reply.
-    private static final int OUTPUT_SUMMARY_THRESHOLD_BYTES = 32 << 20;
+    private static final int OUTPUT_BYTES_BEFORE_SUMMARY = 32 << 20;
 
     /// The approximate heap memory of the objects of a queued message, and of those that messages share.
     private static final int MESSAGE_HEAP_BYTES = 56;
@@ -48,10 +48,10 @@ public final class Mailbox {
     /// A message. It is immutable, so that many sessions can share it.
     public interface PushMessage {
         /// The approximate size of the message in bytes.
-        int bytes();
+        int encodedBytes();
 
         /// The heap memory that it shares with the messages for other sessions.
-        SharedBytes sharedBytes();
+        SharedBytes sharedHeapCharge();
 
         /// The bytes that only this message keeps in the heap, without its object.
         default int ownHeapBytes() {
@@ -66,27 +66,27 @@ public final class Mailbox {
     /// Heap memory that counts towards the [ClientBudget] once, as long as any mailbox has a message with it.
     public static final class SharedBytes {
 
-        private final long bytes;
+        private final long heapBytes;
         private final AtomicInteger referenceCount = new AtomicInteger();
 
-        /// @param bytes without the headers of objects
-        public SharedBytes(long bytes) {
-            this.bytes = SHARED_OBJECTS_HEAP_BYTES + bytes;
+        /// @param payloadBytes without the headers of objects
+        public SharedBytes(long payloadBytes) {
+            this.heapBytes = SHARED_OBJECTS_HEAP_BYTES + payloadBytes;
         }
 
         /// Returns the bytes to count.
-        private long retain() {
-            return referenceCount.getAndIncrement() == 0 ? bytes : 0;
+        private long retainAndGetBytesToCharge() {
+            return referenceCount.getAndIncrement() == 0 ? heapBytes : 0;
         }
 
         /// Returns the bytes that count no longer.
-        private long release() {
-            return referenceCount.decrementAndGet() == 0 ? bytes : 0;
+        private long releaseAndGetBytesToRefund() {
+            return referenceCount.decrementAndGet() == 0 ? heapBytes : 0;
         }
     }
 
     private final Session session;
-    private final @Nullable ClientBudget budget;
+    private final @Nullable ClientBudget clientBudget;
     private final Queue<PushMessage> messages = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicBoolean isSendScheduled = new AtomicBoolean();
@@ -94,10 +94,10 @@ public final class Mailbox {
     /// Whether a summary is waiting, or is about to be added.
     private final AtomicBoolean isSummaryPending = new AtomicBoolean();
 
-    private volatile boolean isDiscarding;
+    private volatile boolean isDiscardingMessages;
 
-    Mailbox(Session session, @Nullable ClientBudget budget) {
-        this.budget = budget;
+    Mailbox(Session session, @Nullable ClientBudget clientBudget) {
+        this.clientBudget = clientBudget;
         this.session = session;
     }
 
@@ -105,26 +105,26 @@ public final class Mailbox {
     ///
     /// @param unsentBytesMax a client with more bytes unread is disconnected; 0 for no limit
     public void put(PushMessage message, long unsentBytesMax) {
-        if (isDiscarding) {
+        if (isDiscardingMessages) {
             return;
         }
-        long waiting =
-                queuedBytes.addAndGet(message.bytes()) + session.connection().outputBytes();
-        if (unsentBytesMax > 0 && waiting > unsentBytesMax) {
+        long unsentBytes = queuedBytes.addAndGet(message.encodedBytes())
+                + session.connection().outputBytes();
+        if (unsentBytesMax > 0 && unsentBytes > unsentBytesMax) {
             discardMessages();
             LOG.log(
                     Level.WARNING,
                     "Closing {0}: {1} bytes of unread messages exceed client-output-buffer-limit",
-                    new Object[] {session.connection(), waiting});
+                    new Object[] {session.connection(), unsentBytes});
             session.connection().close();
             return;
         }
         long heapBytes = MESSAGE_HEAP_BYTES
                 + message.ownHeapBytes()
-                + message.sharedBytes().retain();
+                + message.sharedHeapCharge().retainAndGetBytesToCharge();
         messages.add(message);
-        if (budget != null) {
-            budget.chargeHeapOrEvict(heapBytes);
+        if (clientBudget != null) {
+            clientBudget.chargeHeapOrEvict(heapBytes);
         }
         if (isSendScheduled.compareAndSet(false, true)) {
             session.connection().execute(this::drainToConnection);
@@ -133,13 +133,13 @@ public final class Mailbox {
 
     /// Like [#put(PushMessage, long)], but if many bytes are already waiting, a single summary replaces this message
     /// and all further ones until the summary is sent.
-    public void putOrSummarize(PushMessage message, PushMessage summary) {
-        boolean isHeapShort = budget != null && budget.isHeapHalfFull();
-        if (queuedBytes.get() <= (isHeapShort ? LOW_HEAP_SUMMARY_THRESHOLD_BYTES : SUMMARY_THRESHOLD_BYTES)
-                && session.connection().outputBytes() <= OUTPUT_SUMMARY_THRESHOLD_BYTES) {
+    public void putOrSummarize(PushMessage message, PushMessage summaryMessage) {
+        boolean isHeapShort = clientBudget != null && clientBudget.isHeapHalfFull();
+        if (queuedBytes.get() <= (isHeapShort ? LOW_HEAP_SUMMARY_THRESHOLD_BYTES : QUEUED_BYTES_BEFORE_SUMMARY)
+                && session.connection().outputBytes() <= OUTPUT_BYTES_BEFORE_SUMMARY) {
             put(message, 0);
         } else if (isSummaryPending.compareAndSet(false, true)) {
-            put(summary, 0);
+            put(summaryMessage, 0);
         }
     }
 
@@ -160,25 +160,27 @@ public final class Mailbox {
         drain(session.connection()::push);
     }
 
-    /// @param receiver gets the messages in chunks, which it must release
-    private void drain(Consumer<ByteBuf> receiver) {
+    /// @param chunkConsumer gets the messages in chunks, which it must release
+    private void drain(Consumer<ByteBuf> chunkConsumer) {
         isSummaryPending.set(false); // before the summary is taken: what changes from now on needs another
-        for (var next = pollMessage(); next != null; next = pollMessage()) {
-            var chunk = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Math.min(next.bytes(), CHUNK_BYTES));
+        for (var message = pollMessage(); message != null; message = pollMessage()) {
+            var chunk = GrowingBuffers.allocate(
+                    ByteBufAllocator.DEFAULT, Math.min(message.encodedBytes(), SEND_CHUNK_BYTES));
             boolean fits;
             do {
-                var extended = tryAppendToChunk(next, chunk);
-                fits = extended != null;
-                chunk = Objects.requireNonNullElse(extended, chunk);
-            } while (fits && chunk.readableBytes() <= CHUNK_BYTES && (next = pollMessage()) != null);
+                var extendedChunk = tryAppendToChunk(message, chunk);
+                fits = extendedChunk != null;
+                chunk = Objects.requireNonNullElse(extendedChunk, chunk);
+            } while (fits && chunk.readableBytes() <= SEND_CHUNK_BYTES && (message = pollMessage()) != null);
             if (fits && !chunk.isReadable()) {
                 chunk.release();
-            } else if (budget == null || (fits && budget.tryMakeRoomForReply(session, chunk.readableBytes()))) {
+            } else if (clientBudget == null
+                    || (fits && clientBudget.tryMakeRoomForReply(session, chunk.readableBytes()))) {
                 session.replyDependencies().notePushMessages();
-                receiver.accept(chunk);
+                chunkConsumer.accept(chunk);
             } else {
                 chunk.release();
-                budget.evict(session);
+                clientBudget.evict(session);
             }
         }
     }
@@ -188,32 +190,34 @@ public final class Mailbox {
     ///
     /// @return the buffer that replaces `chunk`; null if there is no room
     private @Nullable ByteBuf tryAppendToChunk(PushMessage message, ByteBuf chunk) {
-        int bytes = chunk.writerIndex() + message.bytes();
-        boolean isLong = message.bytes() > CHUNK_BYTES;
-        try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (budget != null
-                    && ((isLong && !budget.tryMakeRoomForReply(session, bytes))
-                            || !room.releaseAndTryReserve(message.bytes()))) {
+        int newChunkBytes = chunk.writerIndex() + message.encodedBytes();
+        boolean isLargeMessage = message.encodedBytes() > SEND_CHUNK_BYTES;
+        try (var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            if (clientBudget != null
+                    && ((isLargeMessage && !clientBudget.tryMakeRoomForReply(session, newChunkBytes))
+                            || !reservation.releaseAndTryReserve(message.encodedBytes()))) {
                 return null;
             }
-            var out = isLong ? GrowingBuffers.resize(chunk, bytes) : chunk.ensureWritable(message.bytes());
-            message.writeTo(out, session);
-            return out;
+            var extendedChunk = isLargeMessage
+                    ? GrowingBuffers.resize(chunk, newChunkBytes)
+                    : chunk.ensureWritable(message.encodedBytes());
+            message.writeTo(extendedChunk, session);
+            return extendedChunk;
         }
     }
 
     private @Nullable PushMessage pollMessage() {
-        var next = messages.poll();
-        if (next != null) {
-            queuedBytes.addAndGet(-next.bytes());
+        var message = messages.poll();
+        if (message != null) {
+            queuedBytes.addAndGet(-message.encodedBytes());
             long heapBytes = MESSAGE_HEAP_BYTES
-                    + next.ownHeapBytes()
-                    + next.sharedBytes().release();
-            if (budget != null) {
-                budget.chargeHeapOrEvict(-heapBytes);
+                    + message.ownHeapBytes()
+                    + message.sharedHeapCharge().releaseAndGetBytesToRefund();
+            if (clientBudget != null) {
+                clientBudget.chargeHeapOrEvict(-heapBytes);
             }
         }
-        return next;
+        return message;
     }
 
     /// The size of the queued messages in RESP.
@@ -223,10 +227,10 @@ public final class Mailbox {
 
     /// Drops the queued messages and all further ones, because the connection is being closed. From any thread.
     void discardMessages() {
-        isDiscarding = true;
-        var next = pollMessage();
-        while (next != null) {
-            next = pollMessage();
+        isDiscardingMessages = true;
+        var message = pollMessage();
+        while (message != null) {
+            message = pollMessage();
         }
     }
 }

@@ -12,7 +12,7 @@ public interface QueuedCommand {
     boolean isDeniedWhileLoading();
 
     /// Whether it belongs to its connection, as SUBSCRIBE does, so that no other thread can run it.
-    boolean isBoundToConnection();
+    boolean needsClientConnection();
 
     /// Whether it asks the sentinels for a change of the cluster, and waits for them.
     boolean changesCluster();

@@ -43,10 +43,10 @@ public final class ReplicaIntroduction {
     }
 
     /// Notes a capability of `REPLCONF capa`. Unknown ones are ignored, as in Redis.
-    public void addCapability(String name) {
-        if (name.equalsIgnoreCase("psync2")) {
+    public void addCapability(String capabilityName) {
+        if (capabilityName.equalsIgnoreCase("psync2")) {
             acceptsNewReplicationId = true;
-        } else if (name.equalsIgnoreCase("early-offset")) {
+        } else if (capabilityName.equalsIgnoreCase("early-offset")) {
             wantsEarlyFullResyncReply = true;
         }
     }
@@ -79,8 +79,8 @@ public final class ReplicaIntroduction {
         return excludesFunctions;
     }
 
-    public void excludeFromSnapshot(boolean keys, boolean functions) {
-        excludesKeys = keys;
-        excludesFunctions = functions;
+    public void excludeFromSnapshot(boolean shouldExcludeKeys, boolean shouldExcludeFunctions) {
+        excludesKeys = shouldExcludeKeys;
+        excludesFunctions = shouldExcludeFunctions;
     }
 }

@@ -11,7 +11,7 @@ public final class ReplyDependencies {
     public static final long NO_DATA_READ = -1;
 
     private final RespWriter reply;
-    private boolean isStrict = true;
+    private boolean usesStrictMode = true;
 
     /// Whether replies that are still to be sent were made before CLIENT STRICT off.
     private boolean hasUnsentStrictReplies;
@@ -26,20 +26,20 @@ public final class ReplyDependencies {
     }
 
     /// Whether this client's replies wait for replicas if the node is in strict mode (CLIENT STRICT).
-    public boolean isStrict() {
-        return isStrict;
+    public boolean usesStrictMode() {
+        return usesStrictMode;
     }
 
-    public void setStrict(boolean enabled) {
-        hasUnsentStrictReplies |= isStrict && (masterPeriodOfRead != NO_DATA_READ || hasPushMessages);
-        isStrict = enabled;
+    public void setUsesStrictMode(boolean enabled) {
+        hasUnsentStrictReplies |= usesStrictMode && (masterPeriodOfRead != NO_DATA_READ || hasPushMessages);
+        usesStrictMode = enabled;
     }
 
-    /// Returns whether any reply to be sent was made while [#isStrict()] was true, and resets that.
+    /// Returns whether any reply to be sent was made while [#usesStrictMode()] was true, and resets that.
     public boolean getAndClearHasStrictReplies() {
-        boolean any = isStrict || hasUnsentStrictReplies;
+        boolean hasStrictReplies = usesStrictMode || hasUnsentStrictReplies;
         hasUnsentStrictReplies = false;
-        return any;
+        return hasStrictReplies;
     }
 
     /// Notes that the next reply may depend on data. Called on the session's event loop.
@@ -67,17 +67,17 @@ public final class ReplyDependencies {
 
     /// Returns whether the reply to be sent contains messages, and resets that.
     public boolean getAndClearHasPushMessages() {
-        boolean had = hasPushMessages;
+        boolean hadPushMessages = hasPushMessages;
         hasPushMessages = false;
-        return had;
+        return hadPushMessages;
     }
 
     /// Returns the master period that [#noteDataRead(long)] noted for the reply to be sent, and resets it;
     /// [#NO_DATA_READ] if the reply does not depend on data.
     public long getAndClearMasterPeriodOfRead() {
-        long seenIn = masterPeriodOfRead;
+        long masterPeriod = masterPeriodOfRead;
         masterPeriodOfRead = NO_DATA_READ;
-        return seenIn;
+        return masterPeriod;
     }
 
     /// The journal position after this client's last write. WAIT waits for this position, and so do replies under
@@ -86,9 +86,9 @@ public final class ReplyDependencies {
         return lastWritePosition;
     }
 
-    public void noteLastWritePosition(long position) {
-        lastWritePosition = position;
-        hasUnsentWriteReply = position > 0;
+    public void noteLastWritePosition(long journalPosition) {
+        lastWritePosition = journalPosition;
+        hasUnsentWriteReply = journalPosition > 0;
     }
 
     /// Whether the reply to be sent acknowledges a write.
@@ -98,12 +98,12 @@ public final class ReplyDependencies {
 
     /// Returns [#hasUnsentWriteReply()], and resets it.
     public boolean getAndClearHasWriteReply() {
-        boolean had = hasUnsentWriteReply;
+        boolean hadWriteReply = hasUnsentWriteReply;
         hasUnsentWriteReply = false;
-        return had;
+        return hadWriteReply;
     }
 
     void reset() {
-        isStrict = true;
+        usesStrictMode = true;
     }
 }

@@ -18,10 +18,10 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     private final RespWriter reply;
 
     /// Checks the size of a reply if a master or a file has sent the command.
-    private final LongPredicate clientlessReplyFits;
+    private final LongPredicate hasReplyRoomWithoutClient;
 
     /// Keeps other threads from finding the same room for a long string, until the command has copied it.
-    private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final MemoryReservation replyMemoryReservation = new MemoryReservation(MemoryCeiling.PROCESS);
 
     /// Offset in the reply buffer at which the reply of the current command begins, or [#NO_COMMAND].
     private int replyStartOffset = NO_COMMAND;
@@ -30,10 +30,10 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     private boolean isDroppingReply;
     private int limitDisconnectionCount;
 
-    ReplyLimit(Session session, RespWriter reply, LongPredicate clientlessReplyFits) {
+    ReplyLimit(Session session, RespWriter reply, LongPredicate hasReplyRoomWithoutClient) {
         this.session = session;
         this.reply = reply;
-        this.clientlessReplyFits = clientlessReplyFits;
+        this.hasReplyRoomWithoutClient = hasReplyRoomWithoutClient;
     }
 
     /// Called before a command runs.
@@ -50,16 +50,16 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     ///
     /// @param startOffset the size of the reply buffer before this command's reply
     /// @return whether the reply was dropped, because it was too long and the command could not be aborted
-    public boolean endReply(int startOffset) {
-        reservation.close();
-        boolean isLost = isDroppingReply;
+    public boolean endReplyAndReportIfDropped(int startOffset) {
+        replyMemoryReservation.close();
+        boolean wasReplyDropped = isDroppingReply;
         isCommandAbortable = false;
         isDroppingReply = false;
         replyStartOffset = NO_COMMAND;
-        if (isLost) {
+        if (wasReplyDropped) {
             reply.truncate(startOffset);
         }
-        return isLost;
+        return wasReplyDropped;
     }
 
     /// Makes room for the reply of a command that has not changed anything yet.
@@ -69,12 +69,12 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
         if (isDroppingReply) {
             return; // no limit applies to a reply that is dropped
         }
-        boolean couldAbort = isCommandAbortable;
+        boolean wasCommandAbortable = isCommandAbortable;
         isCommandAbortable = true;
         try {
             reply.reserve(bytes);
         } finally {
-            isCommandAbortable = couldAbort;
+            isCommandAbortable = wasCommandAbortable;
         }
     }
 
@@ -105,11 +105,11 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
         return isDroppingReply;
     }
 
-    private void enforceReplyLimit(long bytes) {
-        if (bytes > BufferTooLongException.BUFFER_BYTES_MAX && !isCommandAbortable) {
+    private void enforceReplyLimit(long replyBytes) {
+        if (replyBytes > BufferTooLongException.BUFFER_BYTES_MAX && !isCommandAbortable) {
             dropOutputAndDisconnect();
         }
-        if (!isDroppingReply && !allowReplySizeOrClose(bytes)) {
+        if (!isDroppingReply && !allowReplySizeOrClose(replyBytes)) {
             if (isCommandAbortable) {
                 throw CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT;
             }
@@ -134,22 +134,25 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
         recipient.connection().close();
     }
 
-    private boolean allowReplySizeOrClose(long bytes) {
-        if (bytes > BufferTooLongException.BUFFER_BYTES_MAX) {
+    private boolean allowReplySizeOrClose(long replyBytes) {
+        if (replyBytes > BufferTooLongException.BUFFER_BYTES_MAX) {
             return true; // the writer refuses it
         }
         var recipient = session.delegation().originSession();
-        boolean takes = recipient.connection().acceptReplyOrClose(bytes)
-                && (recipient.caller() == Caller.CLIENT ? tryReserve(bytes) : clientlessReplyFits.test(bytes));
-        limitDisconnectionCount += takes ? 0 : 1;
-        if (!takes && recipient == session) {
+        boolean isReplyAccepted = recipient.connection().acceptReplyOrClose(replyBytes)
+                && (recipient.caller() == Caller.CLIENT
+                        ? tryReserveReplyMemory(replyBytes)
+                        : hasReplyRoomWithoutClient.test(replyBytes));
+        limitDisconnectionCount += isReplyAccepted ? 0 : 1;
+        if (!isReplyAccepted && recipient == session) {
             session.markClosing();
         }
-        return takes;
+        return isReplyAccepted;
     }
 
-    private boolean tryReserve(long bytes) {
+    private boolean tryReserveReplyMemory(long replyBytes) {
         return replyStartOffset == NO_COMMAND
-                || reservation.releaseAndTryReserve(bytes - reply.size() - ClientBudget.EMERGENCY_EXCESS_BYTES);
+                || replyMemoryReservation.releaseAndTryReserve(
+                        replyBytes - reply.size() - ClientBudget.BYTES_OVER_MEMORY_CEILING_MAX);
     }
 }

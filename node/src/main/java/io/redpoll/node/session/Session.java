@@ -25,7 +25,7 @@ public final class Session {
     private final RespWriter reply;
 
     /// Null if the session's memory is not limited.
-    private final @Nullable ClientBudget budget;
+    private final @Nullable ClientBudget clientBudget;
 
     /// Whether the script in progress can start again on another thread; null unless the session runs scripts.
     private final @Nullable BooleanSupplier scriptMayBeOffloaded;
@@ -62,8 +62,8 @@ public final class Session {
     }
 
     /// The session of a client whose memory counts towards the budget.
-    public Session(long id, Connection connection, RespWriter reply, long nowNs, ClientBudget budget) {
-        this(id, Caller.CLIENT, connection, reply, nowNs, budget, null, _ -> true);
+    public Session(long id, Connection connection, RespWriter reply, long nowNs, ClientBudget clientBudget) {
+        this(id, Caller.CLIENT, connection, reply, nowNs, clientBudget, null, _ -> true);
     }
 
     private Session(
@@ -72,14 +72,14 @@ public final class Session {
             Connection connection,
             RespWriter reply,
             long nowNs,
-            @Nullable ClientBudget budget,
+            @Nullable ClientBudget clientBudget,
             @Nullable BooleanSupplier scriptMayBeOffloaded,
             LongPredicate hasReplyRoomWithoutClient) {
         this.id = id;
         this.caller = caller;
         this.connection = connection;
         this.reply = reply;
-        this.budget = budget;
+        this.clientBudget = clientBudget;
         this.scriptMayBeOffloaded = scriptMayBeOffloaded;
         this.info = new ClientInfo(nowNs);
         this.replyLimit = new ReplyLimit(this, reply, hasReplyRoomWithoutClient);
@@ -152,8 +152,8 @@ public final class Session {
         return db;
     }
 
-    public void selectDb(int index) {
-        db = index;
+    public void selectDb(int databaseIndex) {
+        db = databaseIndex;
     }
 
     public boolean isAuthenticated() {
@@ -178,10 +178,10 @@ public final class Session {
     }
 
     /// Copies the client's user, database and options, so that this session can run commands on behalf of the client.
-    public void copyContextFrom(Session client) {
-        user = client.user;
-        db = client.db;
-        options.copyFrom(client.options);
+    public void copyContextFrom(Session clientSession) {
+        user = clientSession.user;
+        db = clientSession.db;
+        options.copyFrom(clientSession.options);
     }
 
     /// Whether this session runs a command on behalf of a client's session, on another thread.
@@ -205,7 +205,7 @@ public final class Session {
     }
 
     /// Whether a command may move to another thread. It can do so only once. A script's command moves with the script.
-    public boolean mayOffload() {
+    public boolean mayOffloadToWorker() {
         if (isScriptSession()) {
             return scriptMayBeOffloaded != null && scriptMayBeOffloaded.getAsBoolean();
         }
@@ -232,25 +232,25 @@ public final class Session {
 
     /// What the client has announced with REPLCONF.
     public ReplicaIntroduction replicaIntroduction() {
-        var known = replicaIntroduction;
-        if (known == null) {
-            known = new ReplicaIntroduction();
-            replicaIntroduction = known;
+        var introduction = replicaIntroduction;
+        if (introduction == null) {
+            introduction = new ReplicaIntroduction();
+            replicaIntroduction = introduction;
         }
-        return known;
+        return introduction;
     }
 
     /// Drops a command's reply if CLIENT REPLY has switched replies off.
     ///
     /// @param replyStartOffset the size of the reply buffer before this command's reply
-    /// @param isPush whether the command replies with push messages, which are always sent
-    public void applyReplyMode(int replyStartOffset, boolean isPush) {
+    /// @param isPushMessage whether the command replies with push messages, which are always sent
+    public void applyReplyMode(int replyStartOffset, boolean isPushMessage) {
         switch (options.replyMode()) {
             case ON -> {}
-            case OFF -> reply.truncate(isPush ? reply.size() : replyStartOffset);
+            case OFF -> reply.truncate(isPushMessage ? reply.size() : replyStartOffset);
             case SKIP_NEXT -> options.setReplyMode(ReplyMode.SKIP);
             case SKIP -> {
-                reply.truncate(isPush ? reply.size() : replyStartOffset);
+                reply.truncate(isPushMessage ? reply.size() : replyStartOffset);
                 options.setReplyMode(ReplyMode.ON);
             }
         }
@@ -261,7 +261,7 @@ public final class Session {
     /// @param bytes the total memory that the command needs
     /// @throws CommandException if that would exceed the limit for the buffers of all clients
     public void requireOffHeapRoom(long bytes) {
-        var originBudget = delegation.originSession().budget;
+        var originBudget = delegation.originSession().clientBudget;
         if (originBudget != null && !originBudget.hasRoomForBuffers(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
@@ -273,10 +273,10 @@ public final class Session {
     /// @throws CommandException if the clients' heap limit is reached and this client uses the most; nothing is
     ///     counted then
     public void chargeHeap(long bytes) {
-        if (budget != null) {
-            synchronized (budget) {
+        if (clientBudget != null) {
+            synchronized (clientBudget) {
                 if (!isHeapReleased) {
-                    chargedHeapBytes = budget.chargeSessionHeap(this, bytes);
+                    chargedHeapBytes = clientBudget.chargeSessionHeap(this, bytes);
                 }
             }
         }
@@ -284,9 +284,9 @@ public final class Session {
 
     /// The client has disconnected, and no memory is held for it any more.
     public void releaseHeap() {
-        if (budget != null) {
-            synchronized (budget) {
-                budget.releaseSession(this);
+        if (clientBudget != null) {
+            synchronized (clientBudget) {
+                clientBudget.releaseSession(this);
                 chargedHeapBytes = 0;
                 isHeapReleased = true;
             }
@@ -311,39 +311,39 @@ public final class Session {
         info.setLibraryVersion(copyAndChargeHeap(version, info.libraryVersion()));
     }
 
-    private byte[] copyAndChargeHeap(Slice text, byte[] replaced) {
-        var bytes = text.toBytes();
-        chargeHeap(bytes.length - replaced.length);
-        return bytes;
+    private byte[] copyAndChargeHeap(Slice text, byte[] replacedBytes) {
+        var copiedBytes = text.toBytes();
+        chargeHeap(copiedBytes.length - replacedBytes.length);
+        return copiedBytes;
     }
 
     /// Messages for the client that are not replies. Any thread may add them.
     public Mailbox mailbox() {
-        var known = mailbox;
-        return known == null ? openMailbox() : known;
+        var existingMailbox = mailbox;
+        return existingMailbox == null ? getOrCreateMailbox() : existingMailbox;
     }
 
     /// The size of the messages in [#mailbox()]. From any thread.
     long mailboxBytes() {
-        var known = mailbox;
-        return known == null ? 0 : known.queuedBytes();
+        var existingMailbox = mailbox;
+        return existingMailbox == null ? 0 : existingMailbox.queuedBytes();
     }
 
     /// Writes the messages of [#mailbox()], before the client's requests are run.
-    public void deliverMessages() {
-        var known = mailbox;
-        if (known != null) {
-            known.drainToReplyBuffer();
+    public void deliverPushMessages() {
+        var existingMailbox = mailbox;
+        if (existingMailbox != null) {
+            existingMailbox.drainToReplyBuffer();
         }
     }
 
-    private synchronized Mailbox openMailbox() {
-        var opened = mailbox;
-        if (opened == null) {
-            opened = new Mailbox(this, budget);
-            mailbox = opened;
+    private synchronized Mailbox getOrCreateMailbox() {
+        var existingMailbox = mailbox;
+        if (existingMailbox == null) {
+            existingMailbox = new Mailbox(this, clientBudget);
+            mailbox = existingMailbox;
         }
-        return opened;
+        return existingMailbox;
     }
 
     /// The state of MULTI and WATCH; null if neither is in use.
@@ -357,8 +357,8 @@ public final class Session {
 
     /// Whether it is between MULTI and EXEC or DISCARD.
     public boolean isInMulti() {
-        var current = transaction;
-        return current != null && current.isOpen();
+        var currentTransaction = transaction;
+        return currentTransaction != null && currentTransaction.isInMulti();
     }
 
     /// Whether it waits for something. Its further requests then wait, too.
@@ -371,20 +371,20 @@ public final class Session {
         return currentWait;
     }
 
-    /// Begins to wait, while a command runs. [#wake()] or [#replyAndWake] ends the wait.
+    /// Begins to wait, while a command runs. [#endWaitAndResume()] or [#replyAndWake] ends the wait.
     ///
     /// @throws IllegalStateException if it already waits. A second wake-up would end the wait of a later command
-    public void beginWait(Waiting reason) {
+    public void beginWait(Waiting newWait) {
         if (currentWait != null) {
             throw new IllegalStateException("client " + id + " already waits");
         }
-        currentWait = reason;
+        currentWait = newWait;
         isBlockedCommandReplyMuted = options.replyMode() == ReplyMode.OFF || options.replyMode() == ReplyMode.SKIP;
     }
 
     /// Lets the command that waits go on to wait for something else. On the session's event loop only.
-    public void replaceWait(Waiting reason) {
-        currentWait = reason;
+    public void replaceWait(Waiting newWait) {
+        currentWait = newWait;
     }
 
     /// Whether CLIENT REPLY suppresses the reply of the command that waits. On the session's event loop only.
@@ -393,16 +393,16 @@ public final class Session {
     }
 
     /// Writes the reply of the command that waits unless it [is muted][#isBlockedCommandReplyMuted()], and calls
-    /// [#wake()].
-    public void replyAndWake(Consumer<RespWriter> writer) {
+    /// [#endWaitAndResume()].
+    public void replyAndWake(Consumer<RespWriter> replyWriter) {
         if (!isBlockedCommandReplyMuted) {
-            writer.accept(reply);
+            replyWriter.accept(reply);
         }
-        wake();
+        endWaitAndResume();
     }
 
     /// Ends waiting and continues with the remaining requests. On the session's event loop only.
-    public void wake() {
+    public void endWaitAndResume() {
         currentWait = null;
         connection.resumeRequests();
     }
@@ -445,7 +445,7 @@ public final class Session {
             tasks.values().forEach(Runnable::run);
         }
         // Background work can keep this session in the heap, and is not charged for these texts.
-        info.clearAllNames();
+        info.clearNameAndLibraryInfo();
     }
 
     /// Back to the state of a new connection (RESET), except for its id.

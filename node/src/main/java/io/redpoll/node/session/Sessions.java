@@ -13,10 +13,10 @@ public final class Sessions {
     private final SurplusConnections surplusConnections = new SurplusConnections();
 
     private final Map<Long, Session> sessionsById = new ConcurrentHashMap<>();
-    private final AtomicLong lastId = new AtomicLong();
+    private final AtomicLong lastClientId = new AtomicLong();
     private final ClientBudget budget;
-    private volatile long lastIdAtReset;
-    private final LongAdder rejectedCount = new LongAdder();
+    private volatile long lastClientIdAtStatsReset;
+    private final LongAdder rejectedConnectionCount = new LongAdder();
     private final LongAdder outputLimitDisconnections = new LongAdder();
     private final LongAdder queryLimitDisconnections = new LongAdder();
     private final LongAdder socketReadCount = new LongAdder();
@@ -38,8 +38,8 @@ public final class Sessions {
     }
 
     /// A new id, from 1. Ids are never used again.
-    public long nextId() {
-        return lastId.incrementAndGet();
+    public long nextClientId() {
+        return lastClientId.incrementAndGet();
     }
 
     public void add(Session session) {
@@ -60,8 +60,8 @@ public final class Sessions {
         return surplusConnections;
     }
 
-    public @Nullable Session find(long id) {
-        return sessionsById.get(id);
+    public @Nullable Session find(long clientId) {
+        return sessionsById.get(clientId);
     }
 
     public int count() {
@@ -69,17 +69,17 @@ public final class Sessions {
     }
 
     /// Clients accepted since the start, or since [#resetCounts()].
-    public long acceptedCount() {
-        return lastId.get() - lastIdAtReset;
+    public long acceptedConnectionCount() {
+        return lastClientId.get() - lastClientIdAtStatsReset;
     }
 
     /// Counts a client that was refused because there were too many.
-    public void countRejection() {
-        rejectedCount.increment();
+    public void countRejectedConnection() {
+        rejectedConnectionCount.increment();
     }
 
-    public long rejectedCount() {
-        return rejectedCount.sum();
+    public long rejectedConnectionCount() {
+        return rejectedConnectionCount.sum();
     }
 
     /// Counts a client that was closed by `client-output-buffer-limit`.
@@ -124,8 +124,8 @@ public final class Sessions {
 
     /// Sets the counters to zero that CONFIG RESETSTAT resets.
     public void resetCounts() {
-        lastIdAtReset = lastId.get();
-        rejectedCount.reset();
+        lastClientIdAtStatsReset = lastClientId.get();
+        rejectedConnectionCount.reset();
         socketReadCount.reset();
         socketWriteCount.reset();
         bytesReceived.reset();
@@ -141,7 +141,7 @@ public final class Sessions {
     }
 
     /// Closes the connections of all clients except replicas, each after its command in progress. Returns at once.
-    public void disconnectClients() {
+    public void disconnectAllButReplicas() {
         for (var session : all()) {
             if (!session.isReplica()) {
                 session.connection().closeAfterCommand();

@@ -50,7 +50,7 @@ public final class Subscriptions {
         return tracking;
     }
 
-    public void setTracking(@Nullable KeyTracking mode) {
-        tracking = mode;
+    public void setTracking(@Nullable KeyTracking newTracking) {
+        tracking = newTracking;
     }
 }

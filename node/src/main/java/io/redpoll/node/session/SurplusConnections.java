@@ -22,7 +22,7 @@ public final class SurplusConnections {
     private static final String BULK_STRING_REGEX = "\\$\\d+\r\n([^\r]*)\r\n";
 
     /// An optional AUTH with its one or two arguments, and UPGRADE.
-    private static final Pattern PEER_HANDSHAKE =
+    private static final Pattern PEER_HANDSHAKE_PATTERN =
             Pattern.compile("(\\*[23]\r\n\\$4\r\nAUTH\r\n" + BULK_STRING_REGEX + "(?:"
                     + BULK_STRING_REGEX + ")?)?(?:" + Pattern.quote(PeerServer.UPGRADE_REQUEST) + "|"
                     + Pattern.quote(PeerServer.REPLICATION_UPGRADE_REQUEST) + ")");
@@ -34,34 +34,38 @@ public final class SurplusConnections {
 
     /// Lets a connection wait.
     ///
-    /// @param refusal refuses the connection unless it has ended or belongs to a peer by then; runs on
+    /// @param refusalTask refuses the connection unless it has ended or belongs to a peer by then; runs on
     ///     `loop`, possibly twice
-    public void add(EventLoop loop, Runnable refusal) {
-        var timeout = loop.schedule(refusal, FIRST_REQUEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-        Runnable displace = () -> {
+    public void scheduleRefusal(EventLoop loop, Runnable refusalTask) {
+        var timeout = loop.schedule(refusalTask, FIRST_REQUEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+        Runnable refuseEarly = () -> {
             timeout.cancel(false); // it would keep the connection in the heap
-            loop.execute(refusal);
+            loop.execute(refusalTask);
         };
-        while (!refusalTasks.offer(displace)) {
-            var oldest = refusalTasks.poll();
-            if (oldest != null) {
-                oldest.run();
+        while (!refusalTasks.offer(refuseEarly)) {
+            var oldestRefusalTask = refusalTasks.poll();
+            if (oldestRefusalTask != null) {
+                oldestRefusalTask.run();
             }
         }
     }
 
     /// Whether these first bytes of a connection are the handshake of a peer, which is sent in one piece.
     public static boolean isPeerHandshake(ByteBuf firstBytes) {
-        var parts = PEER_HANDSHAKE.matcher(firstBytes.toString(StandardCharsets.ISO_8859_1));
+        var handshakeMatcher = PEER_HANDSHAKE_PATTERN.matcher(firstBytes.toString(StandardCharsets.ISO_8859_1));
         // With a wrong count or length, the rest of an argument would run as further commands.
-        return parts.matches()
-                && (parts.group(1) == null || parts.group(1).equals(encodeAuthRequest(parts.group(2), parts.group(3))));
+        return handshakeMatcher.matches()
+                && (handshakeMatcher.group(1) == null
+                        || handshakeMatcher
+                                .group(1)
+                                .equals(encodeAuthRequest(handshakeMatcher.group(2), handshakeMatcher.group(3))));
     }
 
-    private static String encodeAuthRequest(String first, @Nullable String second) {
-        return second == null
-                ? "*2\r\n" + encodeBulkString("AUTH") + encodeBulkString(first)
-                : "*3\r\n" + encodeBulkString("AUTH") + encodeBulkString(first) + encodeBulkString(second);
+    private static String encodeAuthRequest(String firstArgument, @Nullable String secondArgument) {
+        return secondArgument == null
+                ? "*2\r\n" + encodeBulkString("AUTH") + encodeBulkString(firstArgument)
+                : "*3\r\n" + encodeBulkString("AUTH") + encodeBulkString(firstArgument)
+                        + encodeBulkString(secondArgument);
     }
 
     private static String encodeBulkString(String text) {

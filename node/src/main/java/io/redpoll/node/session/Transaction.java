@@ -19,21 +19,21 @@ public final class Transaction {
     private final Session session;
 
     /// The transaction of which this is a copy; null if it is not a copy.
-    private final @Nullable Transaction copiedFrom;
+    private final @Nullable Transaction originalTransaction;
 
-    private @Nullable ByteBuf queue;
+    private @Nullable ByteBuf queuedRequests;
     private int commandCount;
-    private int database;
+    private int databaseAfterQueuedCommands;
     private int queueBytes;
     private int queueCapacityBytes;
     private long queueHeapBytes;
-    private boolean isOpen;
+    private boolean isInMulti;
     private boolean hasQueueingError;
     private boolean hasWrites;
     private boolean isDeniedOnOom;
     private boolean isDeniedOnStaleReplica;
     private boolean isDeniedWhileLoading;
-    private boolean isBoundToConnection;
+    private boolean needsClientConnection;
     private boolean changesCluster;
     private boolean hasNonTopologyCommands;
     private volatile boolean isWatchedKeyTouched;
@@ -43,22 +43,23 @@ public final class Transaction {
 
     public Transaction(Session session) {
         this.session = session;
-        this.copiedFrom = null;
+        this.originalTransaction = null;
     }
 
-    private Transaction(Transaction copiedFrom) {
-        this.session = copiedFrom.session;
-        this.copiedFrom = copiedFrom;
-        this.queue = copiedFrom.queue == null ? null : copiedFrom.queue.retain();
-        this.commandCount = copiedFrom.commandCount;
-        this.queueHeapBytes = copiedFrom.queueHeapBytes;
-        this.isOpen = copiedFrom.isOpen;
-        this.hasWrites = copiedFrom.hasWrites;
-        this.isDeniedOnOom = copiedFrom.isDeniedOnOom;
-        this.isDeniedOnStaleReplica = copiedFrom.isDeniedOnStaleReplica;
-        this.isDeniedWhileLoading = copiedFrom.isDeniedWhileLoading;
-        this.isBoundToConnection = copiedFrom.isBoundToConnection;
-        this.earliestWatchedKeyExpiryMs = copiedFrom.earliestWatchedKeyExpiryMs;
+    private Transaction(Transaction originalTransaction) {
+        this.session = originalTransaction.session;
+        this.originalTransaction = originalTransaction;
+        this.queuedRequests =
+                originalTransaction.queuedRequests == null ? null : originalTransaction.queuedRequests.retain();
+        this.commandCount = originalTransaction.commandCount;
+        this.queueHeapBytes = originalTransaction.queueHeapBytes;
+        this.isInMulti = originalTransaction.isInMulti;
+        this.hasWrites = originalTransaction.hasWrites;
+        this.isDeniedOnOom = originalTransaction.isDeniedOnOom;
+        this.isDeniedOnStaleReplica = originalTransaction.isDeniedOnStaleReplica;
+        this.isDeniedWhileLoading = originalTransaction.isDeniedWhileLoading;
+        this.needsClientConnection = originalTransaction.needsClientConnection;
+        this.earliestWatchedKeyExpiryMs = originalTransaction.earliestWatchedKeyExpiryMs;
     }
 
     /// A copy with the same commands, for another thread that runs and releases them. The original still watches the
@@ -69,7 +70,7 @@ public final class Transaction {
 
     /// The transaction that watches the keys: this one, unless it is a copy.
     public Transaction watchingTransaction() {
-        return copiedFrom == null ? this : copiedFrom;
+        return originalTransaction == null ? this : originalTransaction;
     }
 
     /// The session that sent the commands.
@@ -78,23 +79,23 @@ public final class Transaction {
     }
 
     /// Whether MULTI was sent.
-    public boolean isOpen() {
-        return isOpen;
+    public boolean isInMulti() {
+        return isInMulti;
     }
 
-    public void open() {
-        isOpen = true;
-        database = session.db();
+    public void beginMulti() {
+        isInMulti = true;
+        databaseAfterQueuedCommands = session.db();
     }
 
     /// The database in which the next queued command will run.
-    public int database() {
-        return database;
+    public int databaseAfterQueuedCommands() {
+        return databaseAfterQueuedCommands;
     }
 
     /// Notes a queued SELECT.
-    public void noteQueuedSelect(int index) {
-        database = index;
+    public void noteQueuedSelect(int databaseIndex) {
+        databaseAfterQueuedCommands = databaseIndex;
     }
 
     /// Notes what a queued command needs.
@@ -106,7 +107,7 @@ public final class Transaction {
         isDeniedOnOom |= command.isDeniedOnOom();
         isDeniedOnStaleReplica |= command.isDeniedOnStaleReplica();
         isDeniedWhileLoading |= command.isDeniedWhileLoading();
-        isBoundToConnection |= command.isBoundToConnection();
+        needsClientConnection |= command.needsClientConnection();
         changesCluster |= command.changesCluster();
         hasNonTopologyCommands |= !command.isTopologyCommand();
     }
@@ -124,32 +125,32 @@ public final class Transaction {
         long heapBytes = HEAP_BYTES_PER_COMMAND + (long) HEAP_BYTES_PER_ARGUMENT * argumentCount;
         session.chargeHeap(heapBytes);
         queueHeapBytes += heapBytes;
-        var target = queue;
-        if (target == null) {
-            target = GrowingBuffers.allocate(allocator, Math.max(256, length));
+        var queueBuffer = queuedRequests;
+        if (queueBuffer == null) {
+            queueBuffer = GrowingBuffers.allocate(allocator, Math.max(256, length));
         }
-        target = GrowingBuffers.ensureWritable(target, length);
-        queue = target;
-        int end = target.writerIndex();
-        Memory.copy(address, target.memoryAddress() + end, length);
-        target.writerIndex(end + length);
-        queueBytes = end + length;
-        queueCapacityBytes = target.capacity();
+        queueBuffer = GrowingBuffers.ensureWritable(queueBuffer, length);
+        queuedRequests = queueBuffer;
+        int queueEndIndex = queueBuffer.writerIndex();
+        Memory.copy(address, queueBuffer.memoryAddress() + queueEndIndex, length);
+        queueBuffer.writerIndex(queueEndIndex + length);
+        queueBytes = queueEndIndex + length;
+        queueCapacityBytes = queueBuffer.capacity();
         commandCount++;
     }
 
     /// Like [#queueRequest(ByteBufAllocator, long, int, int)], for a call that was not received as RESP.
     public void queueRequest(ByteBufAllocator allocator, Arguments call) {
-        var text = new RespWriter(allocator);
-        text.array(call.count());
+        var encodedRequest = new RespWriter(allocator);
+        encodedRequest.array(call.count());
         for (int i = 0; i < call.count(); i++) {
-            text.bulk(call.at(i));
+            encodedRequest.bulk(call.at(i));
         }
         try {
-            queueRequest(allocator, text.address(), text.size(), call.count());
+            queueRequest(allocator, encodedRequest.address(), encodedRequest.size(), call.count());
         } finally {
-            text.truncate(0);
-            text.takeBuffer();
+            encodedRequest.truncate(0);
+            encodedRequest.takeBuffer();
         }
     }
 
@@ -164,8 +165,10 @@ public final class Transaction {
     }
 
     /// The memory that adding a request of this length takes.
-    public long queueGrowthBytesFor(int length) {
-        return queue == null ? length : Math.max(length, GrowingBuffers.growthBytes(queue, length));
+    public long queueGrowthBytesFor(int requestBytes) {
+        return queuedRequests == null
+                ? requestBytes
+                : Math.max(requestBytes, GrowingBuffers.growthBytes(queuedRequests, requestBytes));
     }
 
     /// The heap memory that EXEC needs to run the queue.
@@ -203,8 +206,8 @@ public final class Transaction {
     }
 
     /// Whether a queued command belongs to its connection, as SUBSCRIBE does, so that no other thread can run it.
-    public boolean isBoundToConnection() {
-        return isBoundToConnection;
+    public boolean needsClientConnection() {
+        return needsClientConnection;
     }
 
     /// Whether a queued command waits for the sentinels, so that an event loop cannot run it. False for a copy.
@@ -213,8 +216,8 @@ public final class Transaction {
     }
 
     /// The queued requests' bytes; null if there are none.
-    public @Nullable ByteBuf queue() {
-        return queue;
+    public @Nullable ByteBuf queuedRequests() {
+        return queuedRequests;
     }
 
     /// Notes that a command could not be queued, so that EXEC fails.
@@ -236,8 +239,8 @@ public final class Transaction {
     }
 
     /// Notes how many keys it watches.
-    public void setWatchedKeyCount(int keys) {
-        watchedKeyCount = keys;
+    public void setWatchedKeyCount(int keyCount) {
+        watchedKeyCount = keyCount;
     }
 
     /// How many keys it watches. From any thread.
@@ -264,18 +267,18 @@ public final class Transaction {
     public boolean hasWatchedKeyChanged(long nowMs) {
         return isWatchedKeyTouched
                 || earliestWatchedKeyExpiryMs <= nowMs
-                || (copiedFrom != null && copiedFrom.isWatchedKeyTouched);
+                || (originalTransaction != null && originalTransaction.isWatchedKeyTouched);
     }
 
     /// Frees the queue's memory. The watched keys must have been unregistered before.
     public void release() {
         isWatchedKeyTouched = true;
-        var held = queue;
-        queue = null;
-        if (held != null) {
-            held.release();
+        var queueBuffer = queuedRequests;
+        queuedRequests = null;
+        if (queueBuffer != null) {
+            queueBuffer.release();
         }
-        if (copiedFrom == null) {
+        if (originalTransaction == null) {
             session.chargeHeap(-queueHeapBytes);
         }
         queueHeapBytes = 0;

@@ -23,7 +23,7 @@ public interface Waiting {
     ///
     /// @param error for the client; null for the reply that it would get at its timeout
     /// @return false if the wait is over already or cannot be ended
-    default boolean unblock(@Nullable CommandException error) {
+    default boolean tryUnblock(@Nullable CommandException error) {
         return false;
     }
 }

@@ -41,7 +41,7 @@ public final class LeaseGate implements ReplyGate {
     }
 
     private boolean isStrict(Session session) {
-        return strictGate.config().isStrict() && session.replyDependencies().isStrict();
+        return strictGate.config().isStrict() && session.replyDependencies().usesStrictMode();
     }
 
     private @Nullable Condition withLeaseCondition(@Nullable Condition strictCondition) {

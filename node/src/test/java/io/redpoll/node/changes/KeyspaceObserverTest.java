@@ -190,7 +190,7 @@ class KeyspaceObserverTest {
     }
 
     @Test
-    void mirrorHasKeysOfRdbFileAfterRestart() throws IOException {
+    void observerSeesKeysLoadedFromRdbAfterRestart() throws IOException {
         try (var node = start()) {
             node.run(WRITES + "SAVE");
         }

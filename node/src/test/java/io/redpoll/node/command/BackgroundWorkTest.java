@@ -25,7 +25,7 @@ class BackgroundWorkTest {
     void commandsAreRefusedWhileTooMuchWorkIsInProgress() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes");
                 var client = new RespClient(node.port())) {
-            var work = BackgroundWork.admit(HeapBudget.COMMANDS.bytesMax() / 8);
+            var work = BackgroundWork.chargeHeapOrRefuse(HeapBudget.COMMANDS.bytesMax() / 8);
             try {
                 for (var command : List.of("SAVE", "CLUSTER ADDSLOTS 1", "CLUSTER MEET 127.0.0.1 1")) {
                     assertEquals(

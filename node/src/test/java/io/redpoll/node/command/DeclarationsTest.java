@@ -99,8 +99,8 @@ class DeclarationsTest {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
         for (var command : TABLE.allCommands()) {
             assertTrue(
-                    recorded.containsKey(command.name) || isAfter(command.since(), RECORDED_VERSION),
-                    command.name + " is said to be in Redis since " + command.since());
+                    recorded.containsKey(command.name) || isAfter(command.sinceVersion(), RECORDED_VERSION),
+                    command.name + " is said to be in Redis since " + command.sinceVersion());
         }
     }
 
@@ -108,7 +108,8 @@ class DeclarationsTest {
     void everyDeclarationIsComplete() {
         for (var command : TABLE.allCommands()) {
             assertTrue(command.summary().endsWith("."), command.name + " needs a sentence: .does(…)");
-            assertTrue(command.since().matches("\\d+\\.\\d+\\.\\d+"), command.name + " needs a version: .since(…)");
+            assertTrue(
+                    command.sinceVersion().matches("\\d+\\.\\d+\\.\\d+"), command.name + " needs a version: .since(…)");
             assertTrue(!command.complexity().isEmpty(), command.name + " needs a cost: .since(…)");
         }
     }
@@ -123,7 +124,7 @@ class DeclarationsTest {
                 " | ",
                 command.name,
                 "arity " + command.arity,
-                "keys " + command.firstKey + " " + command.lastKey + " " + command.keyStep,
+                "keys " + command.firstKeyIndex + " " + command.lastKeyIndex + " " + command.keyStep,
                 orNone(CommandInfo.flagNames(command).stream().sorted().collect(Collectors.joining(" "))),
                 orNone(CommandInfo.categoryNames(command).stream().sorted().collect(Collectors.joining(" "))),
                 orNone(specs(command)));
@@ -141,8 +142,9 @@ class DeclarationsTest {
 
     private static String spec(KeySpec spec) {
         return switch (spec) {
-            case Range range -> "at " + range.first() + " to " + range.last() + " step " + range.step();
-            case Counted counted -> "at " + counted.numkeysIndex() + " counted 0 1 " + counted.step();
+            case Range range ->
+                "at " + range.firstKeyIndex() + " to " + range.lastKeyOffset() + " step " + range.keyStep();
+            case Counted counted -> "at " + counted.numkeysIndex() + " counted 0 1 " + counted.keyStep();
             case Behind behind -> "after " + behind.keyword() + " from " + behind.searchStartIndex() + " to 0 step 1";
             case HalfAfter half -> "after " + half.keyword() + " from " + half.searchStartIndex() + " to -1 step 1";
             case Rest rest -> "after " + rest.keyword() + " from -2 to -1 step 1";

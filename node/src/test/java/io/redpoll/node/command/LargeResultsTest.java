@@ -33,10 +33,10 @@ class LargeResultsTest {
     void resultsStopGrowingOnlyIfAWriteDoesNotFit() {
         results.registerResult();
         results.registerResult();
-        results.awaitRoom(1 << 20);
+        results.awaitRoomPausingResults(1 << 20);
         assertTrue(results.mayResultsGrow());
 
-        results.awaitRoom(15 << 20);
+        results.awaitRoomPausingResults(15 << 20);
         assertEquals(2, waits);
         assertFalse(results.mayResultsGrow());
 

@@ -112,8 +112,8 @@ public final class RandomCalls {
             }
             counted = argument.name().startsWith("num") ? words.size() : -1;
             for (int i = 0; i < times; i++) {
-                var token = argument.token();
-                if (token != null && (i == 0 || argument.repeatsToken())) {
+                var token = argument.keyword();
+                if (token != null && (i == 0 || argument.repeatsKeyword())) {
                     words.add(ascii(token));
                 }
                 one(command, argument, words);
@@ -129,11 +129,11 @@ public final class RandomCalls {
         switch (argument.type()) {
             case PURE_TOKEN -> {}
             case ONEOF -> {
-                var chosen =
-                        argument.parts().get(random.nextInt(argument.parts().size()));
+                var chosen = argument.nestedArguments()
+                        .get(random.nextInt(argument.nestedArguments().size()));
                 all(command, List.of(mandatory(chosen)), words);
             }
-            case BLOCK -> all(command, argument.parts(), words);
+            case BLOCK -> all(command, argument.nestedArguments(), words);
             default -> words.add(value(command, argument));
         }
     }
@@ -142,11 +142,11 @@ public final class RandomCalls {
         return new Argument(
                 argument.name(),
                 argument.type(),
-                argument.token(),
+                argument.keyword(),
                 false,
                 argument.isMultiple(),
-                argument.repeatsToken(),
-                argument.parts());
+                argument.repeatsKeyword(),
+                argument.nestedArguments());
     }
 
     private byte[] value(Command command, Argument argument) {

@@ -82,7 +82,10 @@ class SyntaxTest {
 
     private static void assertShort(String syntax, int first, int last, int step) {
         var keys = new Syntax(syntax).keyLayout();
-        assertEquals(new Range(first, last, step), new Range(keys.firstKey(), keys.lastKey(), keys.keyStep()), syntax);
+        assertEquals(
+                new Range(first, last, step),
+                new Range(keys.firstKeyIndex(), keys.lastKeyIndex(), keys.keyStep()),
+                syntax);
     }
 
     @Test
@@ -92,12 +95,12 @@ class SyntaxTest {
         var condition = arguments.get(2);
         assertEquals(ArgumentType.ONEOF, condition.type());
         assertTrue(condition.isOptional());
-        assertEquals("NX", condition.parts().getFirst().token());
-        var expiry = arguments.get(3).parts();
+        assertEquals("NX", condition.nestedArguments().getFirst().keyword());
+        var expiry = arguments.get(3).nestedArguments();
         assertEquals(ArgumentType.INTEGER, expiry.get(0).type());
-        assertEquals("EX", expiry.get(0).token());
+        assertEquals("EX", expiry.get(0).keyword());
         assertEquals(ArgumentType.BLOCK, expiry.get(1).type());
-        assertEquals("LIMIT", expiry.get(1).token());
+        assertEquals("LIMIT", expiry.get(1).keyword());
     }
 
     @Test
@@ -110,7 +113,7 @@ class SyntaxTest {
                 .arguments()
                 .get(1);
         assertTrue(gets.isMultiple());
-        assertTrue(gets.repeatsToken());
+        assertTrue(gets.repeatsKeyword());
         assertTrue(gets.isOptional());
     }
 
@@ -119,10 +122,10 @@ class SyntaxTest {
         var weights = new Syntax("zunion numkeys key [key ...] [WEIGHTS weight [weight ...]]")
                 .arguments()
                 .get(2);
-        assertEquals("WEIGHTS", weights.token());
+        assertEquals("WEIGHTS", weights.keyword());
         assertTrue(weights.isMultiple());
         assertTrue(weights.isOptional());
-        assertFalse(weights.repeatsToken());
+        assertFalse(weights.repeatsKeyword());
     }
 
     @Test

@@ -27,7 +27,7 @@ class CommandTipsTest {
         var ours = new HashMap<String, List<String>>();
         Families.table().allCommands().stream()
                 .filter(command -> theirs.containsKey(command.name))
-                .forEach(command -> ours.put(command.name, command.tips()));
+                .forEach(command -> ours.put(command.name, command.clientTips()));
         theirs.keySet().retainAll(ours.keySet());
         assertEquals(theirs, ours);
     }

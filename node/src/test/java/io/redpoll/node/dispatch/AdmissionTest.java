@@ -244,7 +244,7 @@ class AdmissionTest {
         config.setMaxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
         state.addRestrictions(rule.restriction);
         assertTrue(writer.ask("LPUSH from x").startsWith("-" + rule.code));
-        dispatch.keyWaits().resumeAll();
+        dispatch.keyWaits().redirectOrRetryAll();
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
         state.liftRestrictions(rule.restriction);

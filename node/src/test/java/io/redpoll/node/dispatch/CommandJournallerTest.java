@@ -79,7 +79,7 @@ class CommandJournallerTest {
         try {
             assertEquals(
                     CommandException.NEEDS_TOO_MUCH_MEMORY,
-                    assertThrows(CommandException.class, () -> ArgumentMemory.reserve(call, 0)));
+                    assertThrows(CommandException.class, () -> ArgumentMemory.reserveForArguments(call, 0)));
         } finally {
             call.memory().release();
         }
@@ -94,10 +94,10 @@ class CommandJournallerTest {
 
         assertThrows(
                 BufferTooLongException.class,
-                () -> journaller.recordCall(set("v"), 256, 1, 1, BufferTooLongException.BUFFER_BYTES_MAX));
+                () -> journaller.journalCall(set("v"), 256, 1, 1, BufferTooLongException.BUFFER_BYTES_MAX));
 
         assertEquals(end, journal.end());
-        assertTrue(journaller.recordCall(set("v"), 0, 1, 0, 0) > end);
+        assertTrue(journaller.journalCall(set("v"), 0, 1, 0, 0) > end);
     }
 
     /// The record of a transaction or script has to fit into one buffer.
@@ -107,7 +107,7 @@ class CommandJournallerTest {
         var journaller = new CommandJournaller(journal, 1000);
         journaller.beginTransaction();
         assertDoesNotThrow(() -> journaller.requireFitsInTransaction(set("v".repeat(2000))), "one command always fits");
-        journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
+        journaller.journalCall(set("v".repeat(600)), 0, 1, 0, 0);
         assertDoesNotThrow(() -> journaller.requireFitsInTransaction(set("v".repeat(100))));
         assertEquals(
                 CommandException.TRANSACTION_TOO_LONG,
@@ -119,9 +119,9 @@ class CommandJournallerTest {
         journal.startRecording();
         var journaller = new CommandJournaller(journal, 1000);
         journaller.beginTransaction();
-        journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
+        journaller.journalCall(set("v".repeat(600)), 0, 1, 0, 0);
 
-        journaller.recordCall(set("v".repeat(2800)), 0, 1, 0, 0);
+        journaller.journalCall(set("v".repeat(2800)), 0, 1, 0, 0);
 
         assertTrue(journal.end() > 600 && journal.end() < 2800, "the first part is in the journal");
         assertTrue(journaller.endTransaction() > 3400);
@@ -134,9 +134,9 @@ class CommandJournallerTest {
         var call = set("v");
         call.journalAs(1).bulk("FLUSHALL");
         long start = journal.end();
-        long bytes =
-                journaller.recordKeyContents(call, CommandException.INTERNAL_ERROR, new KeyPositions(), _ -> true, 0, 1)
-                        - start;
+        long bytes = journaller.journalKeyContents(
+                        call, CommandException.INTERNAL_ERROR, new KeyPositions(), _ -> true, 0, 1)
+                - start;
         call.clearJournalRecord();
 
         call.journalAs(1).bulk("FLUSHALL");
@@ -144,7 +144,7 @@ class CommandJournallerTest {
 
         assertEquals(
                 start + 2 * bytes,
-                journaller.recordKeyContents(
+                journaller.journalKeyContents(
                         call, CommandException.INTERNAL_ERROR, new KeyPositions(), _ -> true, 0, 1));
     }
 
@@ -172,7 +172,7 @@ class CommandJournallerTest {
         try {
             call.strings().set(call.at(1), Slice.of("v".repeat(VALUE_BYTES)), Strings.NO_EXPIRY, Event.SET);
             return new CommandJournaller(journal, recordBytesMax)
-                    .recordKeyContents(call, failure, keys, _ -> true, 0, 1);
+                    .journalKeyContents(call, failure, keys, _ -> true, 0, 1);
         } finally {
             keyspace.locks().unlock(call.at(1).slot());
         }

@@ -126,7 +126,7 @@ class KeyWaitsTest {
         loop.client(dispatch).ask("BLPOP foo 0");
         loop.runTasks();
         for (int i = 0; i < 100; i++) {
-            dispatch.keyWaits().resumeAll();
+            dispatch.keyWaits().redirectOrRetryAll();
         }
         assertEquals(2, loop.pendingTasks());
     }
@@ -136,7 +136,7 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         loop.client(dispatch).ask("BLPOP foo 0");
         var queue = dispatch.keyWaits().queuesOfDb(0).getFirst();
-        dispatch.keyWaits().failAll();
+        dispatch.keyWaits().failAllAfterRoleChange();
         assertEquals(0, queue.key.length);
     }
 
@@ -147,15 +147,15 @@ class KeyWaitsTest {
         var dispatch = dispatch(state);
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo 0"));
-        dispatch.keyWaits().redirectAll();
+        dispatch.keyWaits().redirectWaitsOnMovedSlots();
         loop.runTasks();
         assertTrue(client.session.isWaiting());
         state.setSlotMap(TwoNodes.map(TwoNodes.OTHER));
-        dispatch.keyWaits().redirectAll();
+        dispatch.keyWaits().redirectWaitsOnMovedSlots();
         loop.runTasks();
         assertEquals("-MOVED 12182 there:2", client.takeReplies());
         assertFalse(client.session.isWaiting());
-        assertEquals(0, dispatch.keyWaits().keyCount());
+        assertEquals(0, dispatch.keyWaits().awaitedKeyCount());
     }
 
     @Test
@@ -163,13 +163,13 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo bar 0"));
-        assertEquals(2, dispatch.keyWaits().keyCount());
-        dispatch.keyWaits().failAll();
+        assertEquals(2, dispatch.keyWaits().awaitedKeyCount());
+        dispatch.keyWaits().failAllAfterRoleChange();
         loop.runTasks();
         assertEquals(
                 "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
                 client.takeReplies());
-        assertEquals(0, dispatch.keyWaits().keyCount());
+        assertEquals(0, dispatch.keyWaits().awaitedKeyCount());
     }
 
     @Test
@@ -188,7 +188,7 @@ class KeyWaitsTest {
             assertEquals("+OK", other.ask("SET foo y"));
             loop.runTasks();
             assertTrue(watching.session.isWaiting());
-            assertEquals(1, dispatch.keyWaits().keysFailingWaitersOnDeletion());
+            assertEquals(1, dispatch.keyWaits().failOnDeletionKeyCount());
             loss.lines().forEach(other::ask);
             loop.runTasks();
             assertEquals(errors.get(loss), watching.takeReplies(), loss);
@@ -235,7 +235,7 @@ class KeyWaitsTest {
         var blocked = loop.client(dispatch);
         var writer = loop.client(dispatch);
         assertEquals("", blocked.ask("BLMOVE foo bar LEFT LEFT 0"));
-        var slow = dispatch.longCommands().begin(false);
+        var slow = dispatch.longCommands().registerRunningCommand(false);
         int slot = Slice.of("bar").slot();
         keyspace.locks().lock(slot);
         var replies = write.lines().map(writer::ask).toList();
@@ -256,7 +256,7 @@ class KeyWaitsTest {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var blocked = loop.client(dispatch);
         blocked.ask("BLMOVE foo bar LEFT LEFT 0");
-        var slow = dispatch.longCommands().begin(false);
+        var slow = dispatch.longCommands().registerRunningCommand(false);
         int slot = Slice.of("bar").slot();
         keyspace.locks().lock(slot);
         loop.client(dispatch).ask("LPUSH foo x");
@@ -277,7 +277,7 @@ class KeyWaitsTest {
         assertTrue(reason != null);
         reason.cancel();
         assertEquals(0, dispatch.keyWaits().waitCountWithTimeout());
-        assertEquals(0, dispatch.keyWaits().keyCount());
+        assertEquals(0, dispatch.keyWaits().awaitedKeyCount());
         var other = loop.client(dispatch);
         assertEquals(":1", other.ask("RPUSH foo x"));
         assertEquals("$1\r\nx", other.ask("LPOP foo"));

@@ -19,8 +19,8 @@ class LongCommandsTest {
 
     @Test
     void serverIsBusyWhileAnOverdueScriptLocksAllSlots() {
-        var one = scripts.begin(false);
-        var other = scripts.begin(true);
+        var one = scripts.registerRunningCommand(false);
+        var other = scripts.registerRunningCommand(true);
         one.markOverdue();
         assertFalse(state.hasRestriction(ServingState.SCRIPT_BUSY), "its keys alone are held");
         other.markOverdue();
@@ -35,7 +35,7 @@ class LongCommandsTest {
     /// The script's timeout may fire while the script is ending.
     @Test
     void finishedScriptCannotBecomeOverdue() {
-        var script = scripts.begin(true);
+        var script = scripts.registerRunningCommand(true);
         script.end();
         script.markOverdue();
         assertFalse(state.hasRestriction(ServingState.SCRIPT_BUSY));
@@ -48,8 +48,8 @@ class LongCommandsTest {
         var workers = locks.forLongCommands();
         var pauses = new Pauses(state, locks, () -> {});
         var commands = new LongCommands(state, pauses);
-        var one = commands.begin(false);
-        var other = commands.begin(false);
+        var one = commands.registerRunningCommand(false);
+        var other = commands.registerRunningCommand(false);
         workers.lock(1);
         workers.lock(2);
         var waitsForOne = client();
@@ -68,7 +68,7 @@ class LongCommandsTest {
     /// The slow command may release the slot just before the client begins to wait.
     @Test
     void clientDoesNotWaitForAFreeSlot() {
-        scripts.begin(false);
+        scripts.registerRunningCommand(false);
         var client = client();
         var pauses = new Pauses(state, new SlotLocks(), () -> {});
         pauses.pauseSession(client, 1, pauses.wakeUpCount());
@@ -83,7 +83,7 @@ class LongCommandsTest {
     void taskRegisteredTwiceRunsOnce() {
         var runs = new AtomicInteger();
         Runnable task = runs::incrementAndGet;
-        var script = scripts.begin(false);
+        var script = scripts.registerRunningCommand(false);
         scripts.runAfterNextCommandEnds(task);
         scripts.runAfterNextCommandEnds(task);
         script.end();

@@ -327,7 +327,7 @@ public final class ModelNode implements AutoCloseable {
     public void sweep() {
         var access = keyspace.openAccess();
         access.setListener(expirer);
-        expirer.sweep(access);
+        expirer.sweepExpiredKeys(access);
         access.close();
     }
 

@@ -250,7 +250,7 @@ class MovingSlotTest {
         assertEquals("$3\r\none", client.ask("GET {k}1"));
         assertEquals(":1", client.ask("DEL {k}1"));
         assertEquals("", client.ask("SET {k}1 new"));
-        client.session.wake();
+        client.session.endWaitAndResume();
         assertEquals(ASK, client.ask("SET {k}3 new"));
         dispatch.keysInTransit().remove(0, name);
         assertEquals(ASK, client.ask("SET {k}1 new"));
@@ -298,11 +298,11 @@ class MovingSlotTest {
         var blocked = loop.client(dispatch);
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
         state.setSlotMap(map(SELF, OTHER));
-        dispatch.keyWaits().redirectAll();
+        dispatch.keyWaits().redirectWaitsOnMovedSlots();
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
         state.setSlotMap(map(OTHER, null));
-        dispatch.keyWaits().redirectAll();
+        dispatch.keyWaits().redirectWaitsOnMovedSlots();
         loop.runTasks();
         assertEquals(MOVED, blocked.takeReplies());
     }
@@ -316,7 +316,7 @@ class MovingSlotTest {
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
         state.setSlotMap(map(SELF, null));
-        dispatch.keyWaits().redirectAll();
+        dispatch.keyWaits().redirectWaitsOnMovedSlots();
         loop.runTasks();
         assertEquals(":1", client.ask("LPUSH {k}list x"));
         loop.runTasks();
@@ -332,7 +332,7 @@ class MovingSlotTest {
         assertEquals("+OK", client.ask("ASKING"));
         assertEquals("", client.ask("SET {k}1 1"));
         state.setSlotMap(map(OTHER, SELF));
-        client.session.wake();
+        client.session.endWaitAndResume();
         assertEquals(MOVED, client.ask("SET {k}1 1"), "it is sent again, as the connection does");
         assertEquals("+OK", client.ask("ASKING"));
         assertEquals("+OK", client.ask("SET {k}1 1"));

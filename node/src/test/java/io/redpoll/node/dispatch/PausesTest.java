@@ -24,7 +24,7 @@ class PausesTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
     private final TestDispatch dispatch = TestDispatch.standalone(keyspace, slab);
-    private final LongCommands.Running unrelated = dispatch.longCommands().begin(false);
+    private final LongCommands.Running unrelated = dispatch.longCommands().registerRunningCommand(false);
 
     @AfterEach
     void close() {
@@ -42,21 +42,21 @@ class PausesTest {
 
     @Test
     void clientContinuesIfTheSlowCommandHasJustEnded() {
-        var awaited = dispatch.longCommands().begin(true);
+        var awaited = dispatch.longCommands().registerRunningCommand(true);
 
         assertFalse(waitsAfter(awaited::end));
     }
 
     @Test
     void clientContinuesIfTheSlowCommandHasJustBecomeOverdue() {
-        var awaited = dispatch.longCommands().begin(true);
+        var awaited = dispatch.longCommands().registerRunningCommand(true);
 
         assertFalse(waitsAfter(awaited::markOverdue));
     }
 
     @Test
     void clientWaitsIfNothingHasEndedDuringItsCommand() {
-        dispatch.longCommands().begin(true).end();
+        dispatch.longCommands().registerRunningCommand(true).end();
 
         assertTrue(waitsAfter(() -> {}));
     }

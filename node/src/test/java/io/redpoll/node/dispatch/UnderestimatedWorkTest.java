@@ -449,7 +449,7 @@ class UnderestimatedWorkTest {
     void scanFreesItsWorkerThreadWhenAScriptIsOverdue(String command) {
         apply("SET k v");
         int slot = Slice.of("k").slot();
-        var script = dispatch.longCommands().begin(false);
+        var script = dispatch.longCommands().registerRunningCommand(false);
         keyspace.locks().forLongCommands().lock(slot);
         try {
             var client = loop.client(dispatch);
@@ -496,14 +496,14 @@ class UnderestimatedWorkTest {
 
     @Test
     void shortLockIsNotMistakenForThatOfAnOverdueScript() {
-        var script = dispatch.longCommands().begin(false);
+        var script = dispatch.longCommands().registerRunningCommand(false);
         script.markOverdue();
         var client = loop.client(dispatch);
         int slot = Slice.of("k").slot();
 
         keyspace.locks().lock(slot);
         assertEquals("", client.ask("GET k"), "it tries again soon");
-        client.session.wake();
+        client.session.endWaitAndResume();
         keyspace.locks().markHeldForLong(slot);
         assertTrue(client.ask("GET k").startsWith("-BUSY"));
 

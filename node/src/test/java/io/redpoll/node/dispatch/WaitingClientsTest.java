@@ -146,7 +146,7 @@ class WaitingClientsTest {
         var consumer = loop.client(dispatch);
         consumer.ask("BLMOVE jobs done LEFT LEFT 0");
         int slot = Slice.of("done").slot();
-        var slowCommand = dispatch.longCommands().begin(false);
+        var slowCommand = dispatch.longCommands().registerRunningCommand(false);
         keyspace.locks().forLongCommands().lock(slot);
         try {
             var producer = loop.client(dispatch);
@@ -166,7 +166,7 @@ class WaitingClientsTest {
     void timeoutDoesNotWaitWhileAWorkerServesItsClient(boolean finds) {
         var client = clientThatIsBeingServed();
 
-        Objects.requireNonNull(client.session.currentWait()).unblock(null);
+        Objects.requireNonNull(client.session.currentWait()).tryUnblock(null);
         isFound.complete(finds);
 
         assertEquals(finds ? "+OK" : "*-1", client.awaitReply());
@@ -233,7 +233,7 @@ class WaitingClientsTest {
         final Command refused = runs("refused")
                 .does("Takes all memory for background work, and is refused at once.")
                 .since("1.0.0", "O(1)")
-                .by(call -> PendingOutcome.await(
+                .by(call -> PendingOutcome.startAndReplyWhenDone(
                         call,
                         HeapBudget.COMMANDS.bytesMax() / 8,
                         () -> CompletableFuture.<@Nullable String>completedFuture("refused"),

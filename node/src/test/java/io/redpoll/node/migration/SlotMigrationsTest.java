@@ -281,7 +281,7 @@ class SlotMigrationsTest {
         cluster.holdProposals(proposal -> proposal.getTransfer().getStep() == Step.COMMIT);
         migrate("");
         cluster.awaitHeldProposal();
-        var work = BackgroundWork.admit(HeapBudget.COMMANDS.bytesMax() / 8);
+        var work = BackgroundWork.chargeHeapOrRefuse(HeapBudget.COMMANDS.bytesMax() / 8);
         try {
             var reply = cluster.atSource.ask("CLUSTER CANCELSLOTMIGRATIONS");
             assertTrue(reply.startsWith("-ERR Some slots may still move"), reply);

@@ -50,7 +50,7 @@ class ChannelsTest {
         for (int i = 0; i < 10; i++) {
             channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of("*[" + "!".repeat(4_000) + "]" + i)));
         }
-        assertTrue(channels.patternMatchingCost(channel) > Call.EVENT_LOOP_WORK_MAX);
+        assertTrue(channels.patternMatchingCost(channel) > Call.EVENT_LOOP_WORK_STEPS_MAX);
 
         channels.unsubscribeAll(session);
         assertEquals(0, channels.patternMatchingCost(channel));

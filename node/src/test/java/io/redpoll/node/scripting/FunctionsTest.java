@@ -30,7 +30,7 @@ class FunctionsTest {
 
     private static FunctionLibrary library(String name, String functionName) {
         var function = new FunctionLibrary.Function(
-                functionName, new HostFunction(_ -> {}), ScriptFlags.DECLARED_EMPTY, null, new ScriptHistory());
+                functionName, new HostFunction(_ -> {}), ScriptFlags.DECLARED_WITHOUT_FLAGS, null, new ScriptHistory());
         return new FunctionLibrary(
                 name,
                 LuaString.wrap(new byte[0]),

@@ -142,7 +142,8 @@ class PermissionTest {
             case TRANSACTION ->
                 !command.has(Flag.NO_MULTI)
                         && !List.of("multi", "exec", "discard", "watch").contains(command.name);
-            default -> !command.has(Flag.NOSCRIPT) && command.subcommands().isEmpty() && command.container() == null;
+            default ->
+                !command.has(Flag.NOSCRIPT) && command.subcommands().isEmpty() && command.parentCommand() == null;
         };
     }
 

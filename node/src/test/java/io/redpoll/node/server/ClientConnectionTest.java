@@ -277,7 +277,7 @@ class ClientConnectionTest {
     private void wakeForSixSeconds(EmbeddedChannel channel) {
         for (int i = 0; i < 6; i++) {
             elapsedNs += TimeUnit.SECONDS.toNanos(1);
-            ran.getFirst().wake();
+            ran.getFirst().endWaitAndResume();
             channel.runPendingTasks();
         }
         channel.pipeline().get(ClientConnection.class).checkLimits();
@@ -321,7 +321,7 @@ class ClientConnectionTest {
         channel.close().syncUninterruptibly();
         session.connection().execute(() -> {
             session.reply().ok();
-            session.wake();
+            session.endWaitAndResume();
         });
         channel.runPendingTasks();
         assertEquals(0, allocator.metric().usedDirectMemory());
@@ -339,7 +339,7 @@ class ClientConnectionTest {
         assertTrue(channel.isOpen());
 
         session.reply().ok();
-        session.wake();
+        session.endWaitAndResume();
         channel.runPendingTasks();
         ByteBuf reply = channel.readOutbound();
         assertEquals("+OK\r\n", reply.toString(StandardCharsets.US_ASCII));
@@ -366,7 +366,7 @@ class ClientConnectionTest {
         var session = ran.getFirst();
         session.beginWait(() -> {});
         elapsedNs += TimeUnit.SECONDS.toNanos(IDLE_SECONDS + 1);
-        session.wake();
+        session.endWaitAndResume();
         channel.runPendingTasks();
         checkLimits(channel);
         assertTrue(channel.isOpen());
@@ -381,7 +381,7 @@ class ClientConnectionTest {
         session.beginWait(() -> {});
         channel.pipeline().fireChannelRead(request());
         isFaulty = true;
-        session.wake();
+        session.endWaitAndResume();
         channel.runPendingTasks();
         assertFalse(channel.isOpen());
     }

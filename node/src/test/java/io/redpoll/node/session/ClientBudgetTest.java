@@ -40,7 +40,7 @@ class ClientBudgetTest {
         }
 
         @Override
-        public long clientHeapMax() {
+        public long clientHeapBytesMax() {
             return HEAP_BYTES_MAX;
         }
 
@@ -67,7 +67,11 @@ class ClientBudgetTest {
                     return method.getReturnType() == long.class ? 0L : name;
                 });
         var session = new Session(
-                sessions.nextId(), connection, new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0, sessions.budget());
+                sessions.nextClientId(),
+                connection,
+                new RespWriter(UnpooledByteBufAllocator.DEFAULT),
+                0,
+                sessions.budget());
         sessions.add(session);
         return session;
     }
@@ -148,7 +152,7 @@ class ClientBudgetTest {
             }
         });
         var session = new Session(
-                small.nextId(),
+                small.nextClientId(),
                 DiscardingConnection.INSTANCE,
                 new RespWriter(UnpooledByteBufAllocator.DEFAULT),
                 0,
@@ -162,16 +166,17 @@ class ClientBudgetTest {
         assertEquals(0, session.mailbox().queuedBytes());
     }
 
-    private record LongMessage(Mailbox.SharedBytes sharedBytes, AtomicInteger copies) implements Mailbox.PushMessage {
+    private record LongMessage(Mailbox.SharedBytes sharedHeapCharge, AtomicInteger copies)
+            implements Mailbox.PushMessage {
         @Override
-        public int bytes() {
+        public int encodedBytes() {
             return 2 << 20;
         }
 
         @Override
         public void writeTo(ByteBuf out, Session to) {
             copies.incrementAndGet();
-            out.writeZero(bytes());
+            out.writeZero(encodedBytes());
         }
     }
 

@@ -48,7 +48,7 @@ class SessionTest {
         }
         reply.insertArrayHeader(mark + 2 * ELEMENT.length, 100);
         assertTrue(reply.capacity() <= 10 * ELEMENT.length, () -> reply.capacity() + " bytes");
-        assertTrue(session.replyLimit().endReply(mark));
+        assertTrue(session.replyLimit().endReplyAndReportIfDropped(mark));
         assertTrue(session.isClosing());
         assertEquals(5, reply.size());
         reply.clear();
@@ -69,7 +69,7 @@ class SessionTest {
 
         reply.bulk(new byte[1000]);
 
-        assertTrue(session.replyLimit().endReply(mark));
+        assertTrue(session.replyLimit().endReplyAndReportIfDropped(mark));
         assertTrue(session.isClosing());
         reply.clear();
     }
@@ -92,7 +92,7 @@ class SessionTest {
 
         for (int i = 0; i < 100; i++) {
             session.replyLimit().beginReply(true, reply.size());
-            session.replyLimit().endReply(reply.size());
+            session.replyLimit().endReplyAndReportIfDropped(reply.size());
             reply.error(ELEMENT);
         }
 

@@ -20,7 +20,7 @@ class TransactionTest {
         int capacity = 0;
         for (int i = 0; i < 1000; i++) {
             transaction.queueRequest(pool, command.address(), command.size(), 1);
-            int now = Objects.requireNonNull(transaction.queue()).capacity();
+            int now = Objects.requireNonNull(transaction.queuedRequests()).capacity();
             growths += now > capacity ? 1 : 0;
             capacity = now;
         }

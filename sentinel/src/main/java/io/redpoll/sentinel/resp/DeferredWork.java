@@ -36,7 +36,7 @@ final class DeferredWork {
     ///
     /// @throws CommandException if there is too much [BackgroundWork]
     static void runAndReply(Call call, Work work) {
-        var task = BackgroundWork.admit(
+        var task = BackgroundWork.chargeHeapOrRefuse(
                 REQUEST_OVERHEAD_BYTES + (long) ARGUMENT_OVERHEAD_BYTES * call.count() + 2 * call.argumentBytesFrom(0));
         var session = call.session();
         session.beginWait(() -> {});
@@ -48,7 +48,7 @@ final class DeferredWork {
                 task.release();
                 throw fatal;
             }
-            task.releaseOnReply(session.connection(), () -> {
+            task.releaseAndReplyOnClientLoop(session.connection(), () -> {
                 if (!session.isClosing()) {
                     session.replyAndWake(reply);
                 }

@@ -88,9 +88,9 @@ final class SentinelRunner implements Runner, DispatchControl {
     private void runCommand(Session session, Command command, Requests requests, int request) {
         var reply = session.reply();
         int replyStart = reply.size();
-        session.info().countCommand(command.name);
+        session.info().recordCommand(command.name);
         var next = prepareCall(session, command, requests, request);
-        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(next.at(0), session)) {
+        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttpRequest(next.at(0), session)) {
             return;
         }
         try {
@@ -144,7 +144,7 @@ final class SentinelRunner implements Runner, DispatchControl {
         } catch (TextTooLongException tooLong) {
             throw CommandException.ARGUMENT_TOO_LONG;
         } finally {
-            call.session().replyLimit().endReply(replyStart);
+            call.session().replyLimit().endReplyAndReportIfDropped(replyStart);
             call.memory().release();
         }
     }
@@ -167,7 +167,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     }
 
     @Override
-    public long eventLoopWorkMax() {
+    public long eventLoopWorkStepsMax() {
         return WORK_STEPS_PER_COMMAND_MAX;
     }
 
