@@ -59,29 +59,29 @@ public final class BitFieldCommands implements Family {
             .by(this::bitfield);
 
     /// Finds the key of BITFIELD. The key is only read if all operations are GET.
-    private static boolean findBitfieldKey(Arguments call, KeyPositions into) {
-        boolean writes = false;
+    private static boolean findBitfieldKey(Arguments call, KeyPositions keyPositions) {
+        boolean hasWriteOperation = false;
         for (int i = 2; i < call.count(); i++) {
-            writes |= call.at(i).is("SET") || call.at(i).is("INCRBY");
+            hasWriteOperation |= call.at(i).is("SET") || call.at(i).is("INCRBY");
         }
-        into.add(1, writes ? KeyAccess.EXCHANGES : KeyAccess.READS);
+        keyPositions.add(1, hasWriteOperation ? KeyAccess.EXCHANGES : KeyAccess.READS);
         return true;
     }
 
     /// Replies with an array: for GET the number, for SET the old number, for INCRBY the sum; nil if the result did not
     /// fit and OVERFLOW FAIL applies.
     void bitfield(Call call) {
-        long reach = validateAndMeasureWrites(call);
-        if (reach == 0) {
+        long writtenEndBit = validateAndFindWriteEndBit(call);
+        if (writtenEndBit == 0) {
             runReadOnlyOperations(call);
             return;
         }
         var key = call.at(1);
-        StringCommands.requireMemory(call, reach >>> 3);
-        StringCommands.expectGrowthWork(call, reach >>> 3);
-        var value = call.bitmaps().beginEdit(key, reach);
-        int mark = call.reply().size();
-        int count = 0;
+        StringCommands.requireMemory(call, writtenEndBit >>> 3);
+        StringCommands.expectGrowthWork(call, writtenEndBit >>> 3);
+        var value = call.bitmaps().beginEdit(key, writtenEndBit);
+        int replyStartIndex = call.reply().size();
+        int replyCount = 0;
         boolean isChanged = false;
         var overflow = Overflow.WRAP;
         var options = call.optionsFrom(2);
@@ -92,17 +92,18 @@ public final class BitFieldCommands implements Family {
             }
             boolean isSet = options.is("SET");
             boolean isIncrement = options.is("INCRBY");
-            int type = parseType(options.value());
-            long offset = parseBitOffset(options.value(), type);
+            int signedBitWidth = parseSignedBitWidth(options.value());
+            long bitOffset = parseBitOffset(options.value(), signedBitWidth);
             if (isSet || isIncrement) {
-                isChanged |= setOrIncrementField(call, value, type, offset, options.nextLong(), isSet, overflow);
+                isChanged |= setOrIncrementField(
+                        call, value, signedBitWidth, bitOffset, options.nextLong(), isSet, overflow);
             } else {
-                call.reply().integer(readField(value, type, offset));
+                call.reply().integer(readField(value, signedBitWidth, bitOffset));
             }
-            count++;
+            replyCount++;
         }
         call.bitmaps().endEdit(key, isChanged);
-        call.reply().insertArrayHeader(mark, count);
+        call.reply().insertArrayHeader(replyStartIndex, replyCount);
     }
 
     final Command bitfieldRo = reads("bitfield_ro key [" + GET_SYNTAX + " ...]", FAST)
@@ -112,7 +113,7 @@ public final class BitFieldCommands implements Family {
 
     /// Replies with an array of numbers.
     void bitfieldRo(Call call) {
-        if (validateAndMeasureWrites(call) > 0) {
+        if (validateAndFindWriteEndBit(call) > 0) {
             throw CommandException.error("BITFIELD_RO only supports the GET subcommand");
         }
         runReadOnlyOperations(call);
@@ -121,8 +122,8 @@ public final class BitFieldCommands implements Family {
     /// Checks all operations. Only this pass reads the limit, which CONFIG SET may lower after the first write.
     ///
     /// @return how many bits of the value the writes need; 0 if there are none
-    private long validateAndMeasureWrites(Call call) {
-        long reach = 0;
+    private long validateAndFindWriteEndBit(Call call) {
+        long writtenEndBit = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("OVERFLOW") && options.hasArgumentsLeft(1)) {
@@ -133,99 +134,105 @@ public final class BitFieldCommands implements Family {
             if (!isWrite && !(options.is("GET") && options.hasArgumentsLeft(2))) {
                 throw SYNTAX;
             }
-            int type = parseType(options.value());
-            long offset =
-                    BitmapCommands.requireValidOffset(call, parseBitOffset(options.value(), type), stringBytesMax);
+            int signedBitWidth = parseSignedBitWidth(options.value());
+            long bitOffset = BitmapCommands.requireValidOffset(
+                    call, parseBitOffset(options.value(), signedBitWidth), stringBytesMax);
             if (isWrite) {
-                reach = Math.max(reach, offset + Math.abs(type));
+                writtenEndBit = Math.max(writtenEndBit, bitOffset + Math.abs(signedBitWidth));
                 options.nextLong();
             }
         }
-        return reach;
+        return writtenEndBit;
     }
 
     /// Runs a call that only reads. Its arguments have been checked.
     private void runReadOnlyOperations(Call call) {
         var value = call.strings().get(call.at(1));
-        int mark = call.reply().size();
-        int count = 0;
+        int replyStartIndex = call.reply().size();
+        int replyCount = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("OVERFLOW")) {
                 options.value();
                 continue;
             }
-            int type = parseType(options.value());
-            long offset = parseBitOffset(options.value(), type);
-            call.reply().integer(value == null ? 0 : readField(value, type, offset));
-            count++;
+            int signedBitWidth = parseSignedBitWidth(options.value());
+            long bitOffset = parseBitOffset(options.value(), signedBitWidth);
+            call.reply().integer(value == null ? 0 : readField(value, signedBitWidth, bitOffset));
+            replyCount++;
         }
-        call.reply().insertArrayHeader(mark, count);
+        call.reply().insertArrayHeader(replyStartIndex, replyCount);
     }
 
     /// Runs one SET or INCRBY and writes its reply.
     ///
     /// @return whether a bit has changed
     private static boolean setOrIncrementField(
-            Call call, Slice value, int type, long offset, long operand, boolean isSet, Overflow overflow) {
-        long old = readField(value, type, offset);
+            Call call,
+            Slice value,
+            int signedBitWidth,
+            long bitOffset,
+            long operand,
+            boolean isSet,
+            Overflow overflow) {
+        long oldValue = readField(value, signedBitWidth, bitOffset);
         // SET does not depend on the former value.
-        long base = isSet ? 0 : old;
-        long sum = base + operand;
-        int overflowDirection = overflowDirection(base, operand, sum, type, isSet);
+        long addendBase = isSet ? 0 : oldValue;
+        long sum = addendBase + operand;
+        int overflowDirection = overflowDirection(addendBase, operand, sum, signedBitWidth, isSet);
         if (overflowDirection != 0 && overflow == Overflow.FAIL) {
             call.reply().nil();
             return false;
         }
-        long written = applyOverflowPolicy(sum, overflowDirection, type, overflow);
-        Bits.putField(value.address(), offset, Math.abs(type), written);
-        call.reply().integer(isSet ? old : written);
-        return written != old;
+        long newValue = applyOverflowPolicy(sum, overflowDirection, signedBitWidth, overflow);
+        Bits.putField(value.address(), bitOffset, Math.abs(signedBitWidth), newValue);
+        call.reply().integer(isSet ? oldValue : newValue);
+        return newValue != oldValue;
     }
 
     /// Checks for overflow: returns 1 if the exact sum is too large for the type, -1 if it is too small, otherwise 0.
-    private static int overflowDirection(long base, long operand, long sum, int type, boolean isSet) {
+    private static int overflowDirection(long base, long operand, long sum, int signedBitWidth, boolean isSet) {
         if (((base ^ sum) & (operand ^ sum)) < 0) {
             return operand > 0 ? 1 : -1;
         }
-        if (sum > maxValueOf(type)) {
+        if (sum > maxValueOf(signedBitWidth)) {
             return 1;
         }
-        if (sum < minValueOf(type)) {
+        if (sum < minValueOf(signedBitWidth)) {
             // As in Redis: for an unsigned field, SET treats a negative number as a large one (bitops.c,
             // bitfieldGeneric).
-            return isSet && type > 0 ? 1 : -1;
+            return isSet && signedBitWidth > 0 ? 1 : -1;
         }
         return 0;
     }
 
-    private static long applyOverflowPolicy(long sum, int overflowDirection, int type, Overflow overflow) {
+    private static long applyOverflowPolicy(long sum, int overflowDirection, int signedBitWidth, Overflow overflow) {
         if (overflowDirection == 0) {
             return sum;
         }
         if (overflow == Overflow.SAT) {
-            return overflowDirection > 0 ? maxValueOf(type) : minValueOf(type);
+            return overflowDirection > 0 ? maxValueOf(signedBitWidth) : minValueOf(signedBitWidth);
         }
-        int unused = 64 - Math.abs(type);
-        return type < 0 ? sum << unused >> unused : sum << unused >>> unused;
+        int unusedBits = 64 - Math.abs(signedBitWidth);
+        return signedBitWidth < 0 ? sum << unusedBits >> unusedBits : sum << unusedBits >>> unusedBits;
     }
 
-    private static long maxValueOf(int type) {
-        return type < 0 ? Long.MAX_VALUE >> (64 + type) : Long.MAX_VALUE >> (63 - type);
+    private static long maxValueOf(int signedBitWidth) {
+        return signedBitWidth < 0 ? Long.MAX_VALUE >> (64 + signedBitWidth) : Long.MAX_VALUE >> (63 - signedBitWidth);
     }
 
-    private static long minValueOf(int type) {
-        return type < 0 ? Long.MIN_VALUE >> (64 + type) : 0;
+    private static long minValueOf(int signedBitWidth) {
+        return signedBitWidth < 0 ? Long.MIN_VALUE >> (64 + signedBitWidth) : 0;
     }
 
-    private static long readField(Slice value, int type, long offset) {
-        int bits = Math.abs(type);
-        long field = Bits.getField(value.address(), value.length(), offset, bits);
-        return type < 0 ? field << (64 - bits) >> (64 - bits) : field;
+    private static long readField(Slice value, int signedBitWidth, long bitOffset) {
+        int bits = Math.abs(signedBitWidth);
+        long field = Bits.getField(value.address(), value.length(), bitOffset, bits);
+        return signedBitWidth < 0 ? field << (64 - bits) >> (64 - bits) : field;
     }
 
     /// Parses a type such as `u8` or `i16`. Returns its number of bits, negated if the type is signed.
-    private static int parseType(Slice text) {
+    private static int parseSignedBitWidth(Slice text) {
         boolean isSigned = text.length() > 0 && text.at(0) == 'i';
         if (isSigned || (text.length() > 0 && text.at(0) == 'u')) {
             long address = text.address() + 1;
@@ -239,18 +246,18 @@ public final class BitFieldCommands implements Family {
     }
 
     /// Parses an offset and returns it in bits. An offset that begins with `#` is multiplied by the width of the type.
-    private static long parseBitOffset(Slice text, int type) {
-        int sign = text.length() > 0 && text.at(0) == '#' ? 1 : 0;
-        long address = text.address() + sign;
-        int length = text.length() - sign;
+    private static long parseBitOffset(Slice text, int signedBitWidth) {
+        int hashPrefixLength = text.length() > 0 && text.at(0) == '#' ? 1 : 0;
+        long address = text.address() + hashPrefixLength;
+        int length = text.length() - hashPrefixLength;
         if (!Numbers.isLong(address, length)) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
         long number = Numbers.toLong(address, length);
-        if (sign == 1 && Math.multiplyHigh(number, Math.abs(type)) != 0) {
+        if (hashPrefixLength == 1 && Math.multiplyHigh(number, Math.abs(signedBitWidth)) != 0) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
-        return sign == 1 ? number * Math.abs(type) : number;
+        return hashPrefixLength == 1 ? number * Math.abs(signedBitWidth) : number;
     }
 
     private static Overflow parseOverflow(Slice word) {

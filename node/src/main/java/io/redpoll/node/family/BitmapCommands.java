@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
 
 /// Strings as arrays of bits, the highest bit of each byte first. BITFIELD is in [BitFieldCommands].
 public final class BitmapCommands implements Family {
-    private static final int BYTES_PER_STEP = 1000;
+    private static final int BYTES_PER_WORK_STEP = 1000;
 
     private static final String UNIT_SYNTAX = "[BYTE|BIT]";
 
@@ -47,14 +47,14 @@ public final class BitmapCommands implements Family {
 
     /// Replies with the former bit.
     void setbit(Call call) {
-        long offset = parseBitOffset(call);
+        long bitOffset = parseBitOffset(call);
         var bit = call.at(3);
         if (!bit.isLong() || (bit.toLong() & ~1) != 0) {
             throw BIT_OUT_OF_RANGE;
         }
-        StringCommands.requireMemory(call, offset >>> 3);
-        StringCommands.expectGrowthWork(call, offset >>> 3);
-        call.reply().integer(call.bitmaps().setBit(call.at(1), offset, (int) bit.toLong()));
+        StringCommands.requireMemory(call, bitOffset >>> 3);
+        StringCommands.expectGrowthWork(call, bitOffset >>> 3);
+        call.reply().integer(call.bitmaps().setBit(call.at(1), bitOffset, (int) bit.toLong()));
     }
 
     final Command getbit = reads("getbit key offset", FAST)
@@ -64,12 +64,12 @@ public final class BitmapCommands implements Family {
 
     /// Replies with the bit; 0 after the end of the string, and if there is no key.
     void getbit(Call call) {
-        long offset = parseBitOffset(call);
+        long bitOffset = parseBitOffset(call);
         var value = call.strings().get(call.at(1));
-        if (value == null || offset >>> 3 >= value.length()) {
+        if (value == null || bitOffset >>> 3 >= value.length()) {
             call.reply().integer(0);
         } else {
-            call.reply().integer(Bits.get(value.address(), offset));
+            call.reply().integer(Bits.get(value.address(), bitOffset));
         }
     }
 
@@ -82,12 +82,12 @@ public final class BitmapCommands implements Family {
     }
 
     /// Checks the position of a bit within a string of at most `bytesMax` bytes.
-    static long requireValidOffset(Call call, long offset, LongSupplier bytesMax) {
-        if (offset < 0
-                || offset >>> 3 >= (call.isReplicatedOrReplayed() ? Slice.VALUE_BYTES_MAX : bytesMax.getAsLong())) {
+    static long requireValidOffset(Call call, long bitOffset, LongSupplier bytesMax) {
+        if (bitOffset < 0
+                || bitOffset >>> 3 >= (call.isReplicatedOrReplayed() ? Slice.VALUE_BYTES_MAX : bytesMax.getAsLong())) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
-        return offset;
+        return bitOffset;
     }
 
     final Command bitcount = reads("bitcount key [start [end " + UNIT_SYNTAX + "]]")
@@ -103,17 +103,19 @@ public final class BitmapCommands implements Family {
         }
         long start = call.count() > 2 ? call.longAt(2) : 0;
         long end = call.count() > 3 ? call.longAt(3) : -1;
-        int unit = parseUnitBits(call, 4);
+        int bitsPerUnit = parseBitsPerUnit(call, 4);
         var value = call.strings().get(call.at(1));
         if (value == null || (start < 0 && end < 0 && start > end)) {
             call.reply().integer(0);
             return;
         }
         expectWorkForBytes(call, value.length());
-        long size = value.length() * 8L / unit;
+        long lengthInUnits = value.length() * 8L / bitsPerUnit;
         call.reply()
                 .integer(Bits.countSetBits(
-                        value.address(), normalizeStart(start, size) * unit, (normalizeEnd(end, size) + 1) * unit));
+                        value.address(),
+                        normalizeStart(start, lengthInUnits) * bitsPerUnit,
+                        (normalizeEnd(end, lengthInUnits) + 1) * bitsPerUnit));
     }
 
     final Command bitpos = reads("bitpos key bit:integer [start [end " + UNIT_SYNTAX + "]]")
@@ -124,16 +126,16 @@ public final class BitmapCommands implements Family {
     /// Replies with the position from the beginning of the string, or -1. If no end is given, zeros are assumed to
     /// follow the string.
     void bitpos(Call call) {
-        long wanted = call.longAt(2);
-        if (wanted != 0 && wanted != 1) {
+        long wantedBit = call.longAt(2);
+        if (wantedBit != 0 && wantedBit != 1) {
             throw CommandException.error("The bit argument must be 1 or 0.");
         }
-        int bit = (int) wanted;
+        int bit = (int) wantedBit;
         if (call.count() > 6) {
             throw SYNTAX;
         }
         long start = call.count() > 3 ? call.longAt(3) : 0;
-        int unit = parseUnitBits(call, 5);
+        int bitsPerUnit = parseBitsPerUnit(call, 5);
         boolean isEndGiven = call.count() > 4;
         long end = isEndGiven ? call.longAt(4) : -1;
         var value = call.strings().get(call.at(1));
@@ -142,20 +144,21 @@ public final class BitmapCommands implements Family {
             return;
         }
         expectWorkForBytes(call, value.length());
-        long size = value.length() * 8L / unit;
-        long from = normalizeStart(start, size);
-        long to = normalizeEnd(end, size);
-        long found = Bits.indexOfFirst(value.address(), bit, from * unit, (to + 1) * unit);
-        boolean isPastEnd = found < 0 && bit == 0 && !isEndGiven && from <= to;
-        call.reply().integer(isPastEnd ? size * unit : found);
+        long lengthInUnits = value.length() * 8L / bitsPerUnit;
+        long firstUnit = normalizeStart(start, lengthInUnits);
+        long lastUnit = normalizeEnd(end, lengthInUnits);
+        long foundBitIndex =
+                Bits.indexOfFirst(value.address(), bit, firstUnit * bitsPerUnit, (lastUnit + 1) * bitsPerUnit);
+        boolean isPastEnd = foundBitIndex < 0 && bit == 0 && !isEndGiven && firstUnit <= lastUnit;
+        call.reply().integer(isPastEnd ? lengthInUnits * bitsPerUnit : foundBitIndex);
     }
 
     private static void expectWorkForBytes(Call call, long bytes) {
-        call.expectWork(bytes / BYTES_PER_STEP);
+        call.expectWork(bytes / BYTES_PER_WORK_STEP);
     }
 
     /// Parses BYTE or BIT at `index`, and returns the size of that unit in bits; 8 if the argument is missing.
-    private static int parseUnitBits(Call call, int index) {
+    private static int parseBitsPerUnit(Call call, int index) {
         if (call.count() <= index || call.at(index).is("BYTE")) {
             return 8;
         }
@@ -165,13 +168,14 @@ public final class BitmapCommands implements Family {
         throw SYNTAX;
     }
 
-    /// Converts the start of a range, which counts from the end if it is negative, to a position from 0 to `size`.
-    private static long normalizeStart(long start, long size) {
-        return Math.clamp(start < 0 ? start + size : start, 0, size);
+    /// Converts the start of a range, which counts from the end if it is negative, to a position from 0 to
+    /// `lengthInUnits`.
+    private static long normalizeStart(long start, long lengthInUnits) {
+        return Math.clamp(start < 0 ? start + lengthInUnits : start, 0, lengthInUnits);
     }
 
-    private static long normalizeEnd(long end, long size) {
-        return Math.min(size - 1, Math.max(0, end < 0 ? end + size : end));
+    private static long normalizeEnd(long end, long lengthInUnits) {
+        return Math.min(lengthInUnits - 1, Math.max(0, end < 0 ? end + lengthInUnits : end));
     }
 
     final Command bitop = writes("bitop AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE destkey:key key [key ...]", GROWS)
@@ -184,11 +188,11 @@ public final class BitmapCommands implements Family {
     /// zeros. If the length is 0, the destination key is deleted.
     void bitop(Call call) {
         var operation = parseOperation(call.at(1));
-        int sources = call.count() - 3;
-        if (operation == BitOperation.NOT && sources != 1) {
+        int sourceCount = call.count() - 3;
+        if (operation == BitOperation.NOT && sourceCount != 1) {
             throw CommandException.error("BITOP NOT must be called with a single source key.");
         }
-        if (sources < operation.sourceKeyCountMin()) {
+        if (sourceCount < operation.sourceKeyCountMin()) {
             throw CommandException.error("BITOP " + operation + " must be called with at least two source keys.");
         }
         var bitmaps = call.bitmaps();

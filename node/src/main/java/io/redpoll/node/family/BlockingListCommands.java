@@ -44,24 +44,24 @@ public final class BlockingListCommands implements Family {
         popOrWait(call, (retried, key) -> tryPop(retried, key, false));
     }
 
-    private static void popOrWait(Call call, Retry pop) {
-        int last = call.count() - 2;
-        long timeoutMs = Timeout.parseSecondsToMs(call, last + 1);
-        for (int i = 1; i <= last; i++) {
-            if (pop.tryServe(call, call.at(i))) {
+    private static void popOrWait(Call call, Retry popAttempt) {
+        int lastKeyIndex = call.count() - 2;
+        long timeoutMs = Timeout.parseSecondsToMs(call, lastKeyIndex + 1);
+        for (int i = 1; i <= lastKeyIndex; i++) {
+            if (popAttempt.tryServe(call, call.at(i))) {
                 return;
             }
         }
-        call.awaitKeysOrReplyNil(new AwaitedKeys(1, last, Type.LIST, timeoutMs, pop));
+        call.awaitKeysOrReplyNil(new AwaitedKeys(1, lastKeyIndex, Type.LIST, timeoutMs, popAttempt));
     }
 
     private static boolean tryPop(Call call, Slice key, boolean atHead) {
         if (!call.lists().openForWrite(key)) {
             return false;
         }
-        var record = call.journalAs(2);
-        record.bulk(atHead ? "LPOP" : "RPOP");
-        record.bulk(key);
+        var journalRecord = call.journalAs(2);
+        journalRecord.bulk(atHead ? "LPOP" : "RPOP");
+        journalRecord.bulk(key);
         call.reply().array(2);
         call.reply().bulk(key);
         ListCommands.popOne(call, atHead);
@@ -76,15 +76,19 @@ public final class BlockingListCommands implements Family {
 
     /// Replies with the key and an array of elements; nil after the timeout. Journalled as LPOP or RPOP.
     void blmpop(Call call) {
-        var many = ManyPop.parse(call, 2);
+        var popRequest = ManyPop.parse(call, 2);
         long timeoutMs = Timeout.parseSecondsToMs(call, 1);
-        for (int i = many.firstKeyIndex(); i <= many.lastKeyIndex(); i++) {
-            if (many.tryPopAndReply(call, call.at(i))) {
+        for (int i = popRequest.firstKeyIndex(); i <= popRequest.lastKeyIndex(); i++) {
+            if (popRequest.tryPopAndReply(call, call.at(i))) {
                 return;
             }
         }
-        call.awaitKeysOrReplyNil(
-                new AwaitedKeys(many.firstKeyIndex(), many.lastKeyIndex(), Type.LIST, timeoutMs, many::tryPopAndReply));
+        call.awaitKeysOrReplyNil(new AwaitedKeys(
+                popRequest.firstKeyIndex(),
+                popRequest.lastKeyIndex(),
+                Type.LIST,
+                timeoutMs,
+                popRequest::tryPopAndReply));
     }
 
     final Command blmove = writes(
@@ -113,28 +117,29 @@ public final class BlockingListCommands implements Family {
     }
 
     private static void moveOrWait(Call call, long timeoutMs, boolean fromHead, boolean toHead) {
-        Retry move = (retried, from) -> tryMoveElement(retried, from, retried.at(2), fromHead, toHead);
-        if (move.tryServe(call, call.at(1))) {
+        Retry moveAttempt = (retried, sourceKey) -> tryMoveElement(retried, sourceKey, retried.at(2), fromHead, toHead);
+        if (moveAttempt.tryServe(call, call.at(1))) {
             return;
         }
         if (call.mayAwaitKeys()) {
-            call.control().blockOnKeys(call, new AwaitedKeys(1, 1, Type.LIST, timeoutMs, move));
+            call.control().blockOnKeys(call, new AwaitedKeys(1, 1, Type.LIST, timeoutMs, moveAttempt));
         } else {
             // As in Redis, this is a plain nil, unlike the nil array after a timeout (t_list.c, blmoveGenericCommand).
             call.reply().nil();
         }
     }
 
-    private static boolean tryMoveElement(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
-        if (!ListCommands.tryMoveElement(call, from, to, fromHead, toHead)) {
+    private static boolean tryMoveElement(
+            Call call, Slice sourceKey, Slice destinationKey, boolean fromHead, boolean toHead) {
+        if (!ListCommands.tryMoveElement(call, sourceKey, destinationKey, fromHead, toHead)) {
             return false;
         }
-        var record = call.journalAs(5);
-        record.bulk("LMOVE");
-        record.bulk(from);
-        record.bulk(to);
-        record.bulk(fromHead ? "LEFT" : "RIGHT");
-        record.bulk(toHead ? "LEFT" : "RIGHT");
+        var journalRecord = call.journalAs(5);
+        journalRecord.bulk("LMOVE");
+        journalRecord.bulk(sourceKey);
+        journalRecord.bulk(destinationKey);
+        journalRecord.bulk(fromHead ? "LEFT" : "RIGHT");
+        journalRecord.bulk(toHead ? "LEFT" : "RIGHT");
         return true;
     }
 }

@@ -46,29 +46,33 @@ public final class BlockingSortedSetCommands implements Family {
     }
 
     private static void popOneOrWait(Call call, boolean popsMax) {
-        int lastKey = call.count() - 2;
-        long timeoutMs = Timeout.parseSecondsToMs(call, lastKey + 1);
-        for (int i = 1; i <= lastKey; i++) {
+        int lastKeyIndex = call.count() - 2;
+        long timeoutMs = Timeout.parseSecondsToMs(call, lastKeyIndex + 1);
+        for (int i = 1; i <= lastKeyIndex; i++) {
             if (tryPopOne(call, call.at(i), popsMax)) {
                 return;
             }
         }
         call.awaitKeysOrReplyNil(new AwaitedKeys(
-                1, lastKey, Type.SORTED_SET, timeoutMs, (later, key) -> tryPopOne(later, key, popsMax)));
+                1,
+                lastKeyIndex,
+                Type.SORTED_SET,
+                timeoutMs,
+                (retriedCall, key) -> tryPopOne(retriedCall, key, popsMax)));
     }
 
     private static boolean tryPopOne(Call call, Slice key, boolean popsMax) {
-        var set = call.sortedSets();
-        if (!set.openForWrite(key)) {
+        var sortedSets = call.sortedSets();
+        if (!sortedSets.openForWrite(key)) {
             return false;
         }
-        SortedSetPopCommands.expectPopWorkAndReplySize(call, set, 1, popsMax);
+        SortedSetPopCommands.expectPopWorkAndReplySize(call, sortedSets, 1, popsMax);
         call.reply().array(3);
         call.reply().bulk(key);
-        SortedSetPopCommands.popAndReply(call, set, 1, popsMax, false);
-        var record = call.journalAs(2);
-        record.bulk(popsMax ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
-        record.bulk(key);
+        SortedSetPopCommands.popAndReply(call, sortedSets, 1, popsMax, false);
+        var journalRecord = call.journalAs(2);
+        journalRecord.bulk(popsMax ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
+        journalRecord.bulk(key);
         return true;
     }
 
@@ -80,19 +84,19 @@ public final class BlockingSortedSetCommands implements Family {
 
     /// Like ZMPOP; nil after the timeout in seconds, where 0 means none.
     void bzmpop(Call call) {
-        var wanted = PopOptions.parse(call, 2);
+        var popOptions = PopOptions.parse(call, 2);
         long timeoutMs = Timeout.parseSecondsToMs(call, 1);
-        int lastKey = wanted.firstKeyIndex() + wanted.keyCount() - 1;
-        for (int i = wanted.firstKeyIndex(); i <= lastKey; i++) {
-            if (SortedSetPopCommands.tryPopAndReply(call, call.at(i), wanted)) {
+        int lastKeyIndex = popOptions.firstKeyIndex() + popOptions.keyCount() - 1;
+        for (int i = popOptions.firstKeyIndex(); i <= lastKeyIndex; i++) {
+            if (SortedSetPopCommands.tryPopAndReply(call, call.at(i), popOptions)) {
                 return;
             }
         }
         call.awaitKeysOrReplyNil(new AwaitedKeys(
-                wanted.firstKeyIndex(),
-                lastKey,
+                popOptions.firstKeyIndex(),
+                lastKeyIndex,
                 Type.SORTED_SET,
                 timeoutMs,
-                (later, key) -> SortedSetPopCommands.tryPopAndReply(later, key, wanted)));
+                (retriedCall, key) -> SortedSetPopCommands.tryPopAndReply(retriedCall, key, popOptions)));
     }
 }

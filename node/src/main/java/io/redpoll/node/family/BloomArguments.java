@@ -13,7 +13,7 @@ final class BloomArguments {
     /// The options of BF.INSERT.
     ///
     /// @param firstItemIndex the index of the argument after ITEMS
-    record Insert(BloomConfig parameters, boolean mayCreate, int firstItemIndex) {}
+    record Insert(BloomConfig filterConfig, boolean mayCreate, int firstItemIndex) {}
 
     private BloomArguments() {}
 
@@ -56,8 +56,8 @@ final class BloomArguments {
         var options = call.optionsFrom(2);
         while (options.next() && options.hasArgumentsLeft(1)) {
             if (options.is("ITEMS")) {
-                var parameters = new BloomConfig(errorRate, capacity, isScaling ? expansion : 0);
-                return new Insert(parameters, mayCreate, options.argumentIndex() + 1);
+                var filterConfig = new BloomConfig(errorRate, capacity, isScaling ? expansion : 0);
+                return new Insert(filterConfig, mayCreate, options.argumentIndex() + 1);
             } else if (options.is("ERROR")) {
                 errorRate = parseErrorRate(options.value(), "Bad error rate", "Bad error rate");
             } else if (options.is("CAPACITY")) {

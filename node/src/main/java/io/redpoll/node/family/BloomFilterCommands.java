@@ -31,23 +31,23 @@ import org.jspecify.annotations.Nullable;
 /// Bloom filters: test whether an item was added, in little memory and with some false positives.
 @SuppressWarnings("StaticAssignmentOfThrowable") // without a stack trace, one instance is enough
 public final class BloomFilterCommands implements Family {
-    private static final BloomFilterType TYPE = BloomFilterType.INSTANCE;
+    private static final BloomFilterType FILTER_TYPE = BloomFilterType.INSTANCE;
 
     private static final CommandException NOT_FOUND = CommandException.error("not found");
     private static final CommandException BAD_DATA = CommandException.error("received bad data");
 
-    private static final int PROBES_PER_STEP = 4;
+    private static final int PROBES_PER_WORK_STEP = 4;
     private static final int STEPS_PER_SUB_FILTER_COPY = 4;
 
     // What Redis adds to the size in BF.INFO, for a filter and for each sub-filter.
     private static final int FILTER_OVERHEAD_BYTES = 32;
     private static final int SUB_FILTER_OVERHEAD_BYTES = 64;
 
-    private final Supplier<BloomConfig> defaults;
+    private final Supplier<BloomConfig> defaultFilterConfig;
 
-    /// @param defaults supplies the parameters that a command does not give for a new filter
-    public BloomFilterCommands(Supplier<BloomConfig> defaults) {
-        this.defaults = defaults;
+    /// @param defaultFilterConfig supplies the parameters that a command does not give for a new filter
+    public BloomFilterCommands(Supplier<BloomConfig> defaultFilterConfig) {
+        this.defaultFilterConfig = defaultFilterConfig;
     }
 
     @Override
@@ -66,12 +66,12 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with OK.
     void bfReserve(Call call) {
-        var parameters = BloomArguments.parseReserve(call, defaults.get());
+        var filterConfig = BloomArguments.parseReserve(call, defaultFilterConfig.get());
         if (openForWrite(call) != null) {
             throw CommandException.error("item exists");
         }
-        createFilter(call, layoutFor(parameters), 0);
-        journalCreation(call, parameters);
+        createFilter(call, layoutFor(filterConfig), 0);
+        journalCreation(call, filterConfig);
         call.dataAccess().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
     }
@@ -85,9 +85,9 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with true if the item is new, or with an error if the filter is full.
     void bfAdd(Call call) {
-        var result = addItems(call, 2, defaults);
-        if (result.refusal != null) {
-            throw result.refusal;
+        var result = addItems(call, 2, defaultFilterConfig);
+        if (result.stopError != null) {
+            throw result.stopError;
         }
         call.reply().bool(result.wasItemAdded.get(0));
     }
@@ -101,7 +101,7 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with an array that has the reply of BF.ADD for each item, up to the first error.
     void bfMadd(Call call) {
-        replyAdditions(call, addItems(call, 2, defaults));
+        replyAdditions(call, addItems(call, 2, defaultFilterConfig));
     }
 
     final Command bfInsert = writes(
@@ -116,12 +116,12 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies like BF.MADD.
     void bfInsert(Call call) {
-        var insert = BloomArguments.parseInsert(call, defaults.get());
-        replyAdditions(call, addItems(call, insert.firstItemIndex(), () -> {
-            if (!insert.mayCreate()) {
+        var insertArguments = BloomArguments.parseInsert(call, defaultFilterConfig.get());
+        replyAdditions(call, addItems(call, insertArguments.firstItemIndex(), () -> {
+            if (!insertArguments.mayCreate()) {
                 throw NOT_FOUND;
             }
-            return insert.parameters();
+            return insertArguments.filterConfig();
         }));
     }
 
@@ -129,66 +129,67 @@ public final class BloomFilterCommands implements Family {
     private record Additions(
             int acceptedCount,
             BitSet wasItemAdded,
-            @Nullable CommandException refusal) {}
+            @Nullable CommandException stopError) {}
 
     /// Adds the arguments from `firstItemIndex` on.
     ///
-    /// @param parameters called if the key does not exist
-    private static Additions addItems(Call call, int firstItemIndex, Supplier<BloomConfig> parameters) {
-        int items = call.count() - firstItemIndex;
+    /// @param filterConfig called if the key does not exist
+    private static Additions addItems(Call call, int firstItemIndex, Supplier<BloomConfig> filterConfig) {
+        int itemCount = call.count() - firstItemIndex;
         call.expectBytesCopied(call.argumentBytesFrom(firstItemIndex));
         var filter = openForWrite(call);
         boolean isCreated = filter == null;
         if (filter == null) {
-            var chosen = parameters.get();
-            filter = createFilter(call, layoutFor(chosen), items);
-            journalCreation(call, chosen);
+            var newFilterConfig = filterConfig.get();
+            filter = createFilter(call, layoutFor(newFilterConfig), itemCount);
+            journalCreation(call, newFilterConfig);
             journalItems(call, firstItemIndex);
         } else {
-            call.expectWork(items * filter.bitProbesPerLookupMax() / PROBES_PER_STEP);
+            call.expectWork(itemCount * filter.bitProbesPerLookupMax() / PROBES_PER_WORK_STEP);
             requireRoomToGrow(call, filter, firstItemIndex);
         }
-        var values = call.dataAccess().moduleValues();
-        var isNew = new BitSet();
-        int accepted = 0;
-        CommandException refusal = null;
-        while (accepted < items && refusal == null) {
-            var outcome = filter.add(call.at(firstItemIndex + accepted), values.cache());
+        var moduleValues = call.dataAccess().moduleValues();
+        var wasItemAdded = new BitSet();
+        int acceptedCount = 0;
+        CommandException stopError = null;
+        while (acceptedCount < itemCount && stopError == null) {
+            var outcome = filter.add(call.at(firstItemIndex + acceptedCount), moduleValues.cache());
             switch (outcome) {
-                case ADDED, PRESENT -> isNew.set(accepted++, outcome == Outcome.ADDED);
-                case FULL -> refusal = CommandException.error("non scaling filter is full");
-                case TOO_LARGE -> refusal = CommandException.error("problem inserting into filter");
+                case ADDED, PRESENT -> wasItemAdded.set(acceptedCount++, outcome == Outcome.ADDED);
+                case FULL -> stopError = CommandException.error("non scaling filter is full");
+                case TOO_LARGE -> stopError = CommandException.error("problem inserting into filter");
             }
         }
-        if (isCreated || !isNew.isEmpty()) {
-            values.setRoot(call.at(1), filter.headerAddress());
-            values.reportChange(call.at(1), Event.UNPUBLISHED);
+        if (isCreated || !wasItemAdded.isEmpty()) {
+            moduleValues.setRoot(call.at(1), filter.headerAddress());
+            moduleValues.reportChange(call.at(1), Event.UNPUBLISHED);
         }
-        return new Additions(accepted, isNew, refusal);
+        return new Additions(acceptedCount, wasItemAdded, stopError);
     }
 
     private static void requireRoomToGrow(Call call, BloomFilter filter, int firstItemIndex) {
         if (filter.hasRoomFor(call.count() - firstItemIndex)) {
             return;
         }
-        long newItems = IntStream.range(firstItemIndex, call.count())
+        long newItemCount = IntStream.range(firstItemIndex, call.count())
                 .filter(i -> !filter.mayContain(call.at(i)))
                 .count();
         var layout = filter.layout();
-        requireMemory(call, expectGrowthWork(call, layout, newItems).bitArrayBytes(), layout.bitArrayBytes());
+        requireMemory(call, expectGrowthWork(call, layout, newItemCount).bitArrayBytes(), layout.bitArrayBytes());
     }
 
     /// Declares the work of adding items, and returns the layout afterwards.
-    private static BloomLayout expectGrowthWork(Call call, BloomLayout layout, long items) {
+    private static BloomLayout expectGrowthWork(Call call, BloomLayout layout, long itemCount) {
         // Each new sub-filter copies the layout. Only with an expansion of 1 can there be many of them.
-        long added = layout.expansion() > 1
+        long addedSubFilterCount = layout.expansion() > 1
                 ? 1
-                : 1 + items / layout.subFilters().getLast().capacity();
-        call.expectWork(
-                STEPS_PER_SUB_FILTER_COPY * added * (added + layout.subFilters().size()));
-        var grown = layout.withRoomFor(items);
-        call.expectWork(items * grown.bitProbesPerLookupMax() / PROBES_PER_STEP);
-        return grown;
+                : 1 + itemCount / layout.subFilters().getLast().capacity();
+        call.expectWork(STEPS_PER_SUB_FILTER_COPY
+                * addedSubFilterCount
+                * (addedSubFilterCount + layout.subFilters().size()));
+        var grownLayout = layout.withRoomFor(itemCount);
+        call.expectWork(itemCount * grownLayout.bitProbesPerLookupMax() / PROBES_PER_WORK_STEP);
+        return grownLayout;
     }
 
     /// Called before anything is allocated or changed.
@@ -203,8 +204,9 @@ public final class BloomFilterCommands implements Family {
         call.requireMemory(totalBytes - existingBytes);
     }
 
-    private static BloomLayout layoutFor(BloomConfig parameters) {
-        var layout = BloomLayout.of(parameters.initialCapacity(), parameters.errorRate(), parameters.expansionFactor());
+    private static BloomLayout layoutFor(BloomConfig filterConfig) {
+        var layout = BloomLayout.of(
+                filterConfig.initialCapacity(), filterConfig.errorRate(), filterConfig.expansionFactor());
         if (layout == null) {
             throw CommandException.error("could not create filter");
         }
@@ -214,45 +216,45 @@ public final class BloomFilterCommands implements Family {
     /// @param itemCount how many the command will add
     private static BloomFilter createFilter(Call call, BloomLayout layout, int itemCount) {
         requireMemory(call, expectGrowthWork(call, layout, itemCount).bitArrayBytes(), 0);
-        var values = call.dataAccess().moduleValues();
-        var filter = BloomFilter.create(values.cache(), layout);
-        values.createKey(call.at(1), TYPE, filter.headerAddress());
+        var moduleValues = call.dataAccess().moduleValues();
+        var filter = BloomFilter.create(moduleValues.cache(), layout);
+        moduleValues.createKey(call.at(1), FILTER_TYPE, filter.headerAddress());
         return filter;
     }
 
     /// Journals a BF.RESERVE with all parameters, because the node that replays it may have other defaults.
-    private static void journalCreation(Call call, BloomConfig parameters) {
-        boolean isScaling = parameters.expansionFactor() > 0;
-        var record = call.journalAs(isScaling ? 6 : 5);
-        record.bulk("BF.RESERVE");
-        record.bulk(call.at(1));
-        record.real(parameters.errorRate());
-        record.bulk(parameters.initialCapacity());
+    private static void journalCreation(Call call, BloomConfig filterConfig) {
+        boolean isScaling = filterConfig.expansionFactor() > 0;
+        var journalRecord = call.journalAs(isScaling ? 6 : 5);
+        journalRecord.bulk("BF.RESERVE");
+        journalRecord.bulk(call.at(1));
+        journalRecord.real(filterConfig.errorRate());
+        journalRecord.bulk(filterConfig.initialCapacity());
         if (isScaling) {
-            record.bulk("EXPANSION");
-            record.bulk(parameters.expansionFactor());
+            journalRecord.bulk("EXPANSION");
+            journalRecord.bulk(filterConfig.expansionFactor());
         } else {
-            record.bulk("NONSCALING");
+            journalRecord.bulk("NONSCALING");
         }
     }
 
     private static void journalItems(Call call, int firstItemIndex) {
-        var record = call.journalAs(2 + call.count() - firstItemIndex);
-        record.bulk("BF.MADD");
-        record.bulk(call.at(1));
+        var journalRecord = call.journalAs(2 + call.count() - firstItemIndex);
+        journalRecord.bulk("BF.MADD");
+        journalRecord.bulk(call.at(1));
         for (int i = firstItemIndex; i < call.count(); i++) {
-            record.bulk(call.at(i));
+            journalRecord.bulk(call.at(i));
         }
     }
 
     private static void replyAdditions(Call call, Additions result) {
         var reply = call.reply();
-        reply.array(result.acceptedCount + (result.refusal == null ? 0 : 1));
+        reply.array(result.acceptedCount + (result.stopError == null ? 0 : 1));
         for (int i = 0; i < result.acceptedCount; i++) {
             reply.bool(result.wasItemAdded.get(i));
         }
-        if (result.refusal != null) {
-            reply.error(result.refusal.wireBytes());
+        if (result.stopError != null) {
+            reply.error(result.stopError.wireBytes());
         }
     }
 
@@ -284,12 +286,12 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static @Nullable BloomFilter openForLookup(Call call) {
-        long root = call.dataAccess().moduleValues().readIfTypeMatches(call.at(1), TYPE);
-        if (root == 0) {
+        long rootAddress = call.dataAccess().moduleValues().readIfTypeMatches(call.at(1), FILTER_TYPE);
+        if (rootAddress == 0) {
             return null;
         }
-        var filter = new BloomFilter(root);
-        call.expectWork((call.count() - 2) * filter.bitProbesPerLookupMax() / PROBES_PER_STEP);
+        var filter = new BloomFilter(rootAddress);
+        call.expectWork((call.count() - 2) * filter.bitProbesPerLookupMax() / PROBES_PER_WORK_STEP);
         call.expectBytesCopied(call.argumentBytesFrom(2));
         return filter;
     }
@@ -321,21 +323,21 @@ public final class BloomFilterCommands implements Family {
         if (call.count() > 3) {
             throw CommandException.wrongNumberOfArguments("bf.info");
         }
-        boolean isAll = call.count() == 2;
-        var chosen = infoProperties(requireFound(openForRead(call)).layout()).stream()
-                .filter(property -> isAll || call.at(2).is(property.option))
+        boolean wantsAllProperties = call.count() == 2;
+        var requestedProperties = infoProperties(requireFound(openForRead(call)).layout()).stream()
+                .filter(property -> wantsAllProperties || call.at(2).is(property.option))
                 .toList();
-        if (chosen.isEmpty()) {
+        if (requestedProperties.isEmpty()) {
             throw new CommandException("Invalid information value");
         }
         var reply = call.reply();
-        boolean hasLabels = isAll || reply.protocol() >= 3;
+        boolean hasLabels = wantsAllProperties || reply.protocol() >= 3;
         if (hasLabels) {
-            reply.map(chosen.size());
+            reply.map(requestedProperties.size());
         } else {
             reply.array(1);
         }
-        for (var property : chosen) {
+        for (var property : requestedProperties) {
             if (hasLabels) {
                 reply.simple(property.label);
             }
@@ -348,14 +350,14 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static List<Property> infoProperties(BloomLayout layout) {
-        long count = layout.subFilters().size();
+        long subFilterCount = layout.subFilters().size();
         return List.of(
                 new Property("CAPACITY", "Capacity", layout.capacity()),
                 new Property(
                         "SIZE",
                         "Size",
-                        FILTER_OVERHEAD_BYTES + SUB_FILTER_OVERHEAD_BYTES * count + layout.bitArrayBytes()),
-                new Property("FILTERS", "Number of filters", count),
+                        FILTER_OVERHEAD_BYTES + SUB_FILTER_OVERHEAD_BYTES * subFilterCount + layout.bitArrayBytes()),
+                new Property("FILTERS", "Number of filters", subFilterCount),
                 new Property("ITEMS", "Number of items inserted", layout.itemCount()),
                 new Property("EXPANSION", "Expansion rate", layout.isScaling() ? layout.expansion() : null));
     }
@@ -371,16 +373,16 @@ public final class BloomFilterCommands implements Family {
         var layout = requireFound(openForRead(call)).layout();
         call.reply().array(1 + layout.subFilters().size());
         call.reply().bulk("size:" + layout.itemCount());
-        for (var filter : layout.subFilters()) {
+        for (var subFilter : layout.subFilters()) {
             var line = String.format(
                     Locale.ROOT,
                     "bytes:%d bits:%d hashes:%d hashwidth:64 capacity:%d size:%d ratio:%s",
-                    filter.bitArrayBytes(),
-                    filter.bitCount(),
-                    filter.hashCount(),
-                    filter.capacity(),
-                    filter.itemCount(),
-                    Doubles.formatWithDigits(filter.errorRate(), 6));
+                    subFilter.bitArrayBytes(),
+                    subFilter.bitCount(),
+                    subFilter.hashCount(),
+                    subFilter.capacity(),
+                    subFilter.itemCount(),
+                    Doubles.formatWithDigits(subFilter.errorRate(), 6));
             call.reply().bulk(line);
         }
     }
@@ -432,38 +434,38 @@ public final class BloomFilterCommands implements Family {
                 throw BAD_DATA;
             }
         } else {
-            loadBits(call, requireFound(filter), iterator);
+            loadChunkIntoFilter(call, requireFound(filter), iterator);
         }
         call.dataAccess().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
     }
 
-    private static void loadBits(Call call, BloomFilter filter, long iterator) {
+    private static void loadChunkIntoFilter(Call call, BloomFilter filter, long iterator) {
         var chunk = call.at(3);
         if (iterator <= 0 || iterator < chunk.length()) {
             throw BAD_DATA;
         }
-        var bits = filter.bitArrayRestFrom(iterator - 1 - chunk.length());
-        if (bits.isEmpty()) {
+        var targetBits = filter.bitArrayRestFrom(iterator - 1 - chunk.length());
+        if (targetBits.isEmpty()) {
             throw CommandException.error("invalid offset - no link found");
         }
-        if (chunk.length() > bits.length()) {
+        if (chunk.length() > targetBits.length()) {
             throw CommandException.error("invalid chunk - Too big for current filter");
         }
         call.expectBytesCopied(chunk.length());
-        Memory.copy(chunk.address(), bits.address(), chunk.length());
+        Memory.copy(chunk.address(), targetBits.address(), chunk.length());
     }
 
     private static @Nullable BloomFilter openForRead(Call call) {
-        return filterAt(call.dataAccess().moduleValues().read(call.at(1), TYPE));
+        return filterAt(call.dataAccess().moduleValues().read(call.at(1), FILTER_TYPE));
     }
 
     private static @Nullable BloomFilter openForWrite(Call call) {
-        return filterAt(call.dataAccess().moduleValues().findForWrite(call.at(1), TYPE));
+        return filterAt(call.dataAccess().moduleValues().findForWrite(call.at(1), FILTER_TYPE));
     }
 
-    private static @Nullable BloomFilter filterAt(long root) {
-        return root == 0 ? null : new BloomFilter(root);
+    private static @Nullable BloomFilter filterAt(long rootAddress) {
+        return rootAddress == 0 ? null : new BloomFilter(rootAddress);
     }
 
     private static BloomFilter requireFound(@Nullable BloomFilter filter) {

@@ -80,15 +80,15 @@ public final class ClusterScanCommands implements Family {
             call.expectWork(Long.MAX_VALUE);
         }
         int[] onlySlot = {ANY_SLOT};
-        int[] type = {ScanCommands.ANY_TYPE};
-        var options = ScanOptions.parseAfterCursor(call, 2, other -> {
-            if (other.is("SLOT") && other.hasArgumentsLeft(1)) {
+        int[] typeFilter = {ScanCommands.ANY_TYPE};
+        var options = ScanOptions.parseAfterCursor(call, 2, option -> {
+            if (option.is("SLOT") && option.hasArgumentsLeft(1)) {
                 if (onlySlot[0] != ANY_SLOT) {
                     throw CommandException.error("SLOT option can only be specified once");
                 }
-                onlySlot[0] = Call.parseSlot(other.value());
-            } else if (other.is("TYPE") && other.hasArgumentsLeft(1)) {
-                type[0] = ScanCommands.parseTypeFilter(other.value());
+                onlySlot[0] = Call.parseSlot(option.value());
+            } else if (option.is("TYPE") && option.hasArgumentsLeft(1)) {
+                typeFilter[0] = ScanCommands.parseTypeFilter(option.value());
             } else {
                 return false;
             }
@@ -106,15 +106,17 @@ public final class ClusterScanCommands implements Family {
         if (onlySlot[0] != ANY_SLOT && onlySlot[0] != slot) {
             throw CommandException.error("Cursor slot mismatch with SLOT argument");
         }
-        int mark = reply.size();
-        var found = new Filter(call, options.pattern(), type[0], reply::bulk);
+        int replyStartIndex = reply.size();
+        var keyFilter = new Filter(call, options.pattern(), typeFilter[0], reply::bulk);
         IntPredicate mayContinue = onlySlot[0] == ANY_SLOT ? isSlotServed : next -> false;
-        long next = call.keys().scanFrom(slot, parseCursorPosition(cursor), options.count(), mayContinue, found);
-        int nextSlot = (int) next & (HashSlot.COUNT - 1);
-        boolean isAtEnd = next < 0 || (onlySlot[0] != ANY_SLOT && nextSlot != slot);
-        reply.insertArrayHeader(mark, found.matchCount());
-        reply.insertBulk(mark, call.scratch(isAtEnd ? "0" : formatCursor(nextSlot, next / HashSlot.COUNT)));
-        reply.insertArrayHeader(mark, 2);
+        long nextCursor =
+                call.keys().scanFrom(slot, parseCursorPosition(cursor), options.count(), mayContinue, keyFilter);
+        int nextSlot = (int) nextCursor & (HashSlot.COUNT - 1);
+        boolean isAtEnd = nextCursor < 0 || (onlySlot[0] != ANY_SLOT && nextSlot != slot);
+        reply.insertArrayHeader(replyStartIndex, keyFilter.matchCount());
+        reply.insertBulk(
+                replyStartIndex, call.scratch(isAtEnd ? "0" : formatCursor(nextSlot, nextCursor / HashSlot.COUNT)));
+        reply.insertArrayHeader(replyStartIndex, 2);
     }
 
     private static String formatCursor(int slot, long position) {
@@ -124,22 +126,22 @@ public final class ClusterScanCommands implements Family {
     /// The number at the end of a cursor.
     private static long parseCursorPosition(Slice cursor) {
         var text = cursor.prefixAsText(CURSOR_BYTES_MAX);
-        int tagEnd = text.indexOf("}-");
-        if (tagEnd < 0 || !text.contains("-{")) {
-            throw invalidCursor();
+        int tagEndIndex = text.indexOf("}-");
+        if (tagEndIndex < 0 || !text.contains("-{")) {
+            throw invalidCursorError();
         }
         try {
-            long position = Long.parseLong(text.substring(tagEnd + 2));
+            long position = Long.parseLong(text.substring(tagEndIndex + 2));
             if (position >= 0 && position <= CURSOR_POSITION_MAX) {
                 return position;
             }
         } catch (NumberFormatException e) {
-            throw invalidCursor();
+            throw invalidCursorError();
         }
-        throw invalidCursor();
+        throw invalidCursorError();
     }
 
-    private static CommandException invalidCursor() {
+    private static CommandException invalidCursorError() {
         return CommandException.error("Invalid cursor");
     }
 
@@ -169,7 +171,9 @@ public final class ClusterScanCommands implements Family {
         var keys = call.keys();
         call.expectWork(STEPS_PER_DELETED_KEY * keys.countInSlot(slot));
         reserveJournalMemory(call, slot);
-        for (long left = keys.countInSlot(slot); left > 0; left -= KEYS_PER_DEL_MAX) {
+        for (long remainingKeyCount = keys.countInSlot(slot);
+                remainingKeyCount > 0;
+                remainingKeyCount -= KEYS_PER_DEL_MAX) {
             deleteKeyBatch(call, slot);
         }
         call.reply().ok();
@@ -177,39 +181,43 @@ public final class ClusterScanCommands implements Family {
 
     /// Makes room for the names of all keys of a slot, so that the command cannot fail half-way for lack of it.
     private static void reserveJournalMemory(Call call, int slot) {
-        var bytes = new long[1];
+        var recordBytes = new long[1];
         call.keys()
                 .visitKeysInSlot(
-                        slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += RESP_FRAMING_BYTES_MAX + key.length());
-        bytes[0] += RESP_FRAMING_BYTES_MAX * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_PER_DEL_MAX);
-        call.expectBytesCopied(bytes[0]);
-        call.memory().requireFitsInJournalRecord(bytes[0]);
-        call.memory().reserveOffHeap(COPIES_PER_RECORD * bytes[0]);
-        call.journalRecord().reserve(bytes[0]);
+                        slot,
+                        Integer.MAX_VALUE,
+                        (key, type) -> recordBytes[0] += RESP_FRAMING_BYTES_MAX + key.length());
+        recordBytes[0] += RESP_FRAMING_BYTES_MAX * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_PER_DEL_MAX);
+        call.expectBytesCopied(recordBytes[0]);
+        call.memory().requireFitsInJournalRecord(recordBytes[0]);
+        call.memory().reserveOffHeap(COPIES_PER_RECORD * recordBytes[0]);
+        call.journalRecord().reserve(recordBytes[0]);
     }
 
     /// Deletes the keys of one DEL. It copies their names, because a scan must not change the slot, and a replay
     /// discards the record.
     private static void deleteKeyBatch(Call call, int slot) {
-        int count = call.keys().visitKeysInSlot(slot, KEYS_PER_DEL_MAX, (key, type) -> {});
-        if (count == 0) {
+        int keyCount = call.keys().visitKeysInSlot(slot, KEYS_PER_DEL_MAX, (key, type) -> {});
+        if (keyCount == 0) {
             return;
         }
-        var names = new RespWriter(ByteBufAllocator.DEFAULT);
+        var keyNameBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
         try {
-            names.array(count);
-            call.keys().visitKeysInSlot(slot, count, (key, type) -> names.bulk(key));
-            var parsed = new Requests();
-            new RespReader(RespLimits.INTERNAL).read(names.address(), names.address() + names.size(), parsed, 1);
-            var record = call.journalAs(1 + count);
-            record.bulk(JournalKeywords.DEL);
-            var name = new Slice();
-            for (int i = 0; i < count; i++) {
-                record.bulk(name.point(parsed.argumentAddress(0, i), parsed.argumentLength(0, i)));
-                call.keys().delete(name);
+            keyNameBuffer.array(keyCount);
+            call.keys().visitKeysInSlot(slot, keyCount, (key, type) -> keyNameBuffer.bulk(key));
+            var parsedKeyNames = new Requests();
+            new RespReader(RespLimits.INTERNAL)
+                    .read(keyNameBuffer.address(), keyNameBuffer.address() + keyNameBuffer.size(), parsedKeyNames, 1);
+            var journalRecord = call.journalAs(1 + keyCount);
+            journalRecord.bulk(JournalKeywords.DEL);
+            var keyName = new Slice();
+            for (int i = 0; i < keyCount; i++) {
+                journalRecord.bulk(
+                        keyName.point(parsedKeyNames.argumentAddress(0, i), parsedKeyNames.argumentLength(0, i)));
+                call.keys().delete(keyName);
             }
         } finally {
-            names.release();
+            keyNameBuffer.release();
         }
     }
 }

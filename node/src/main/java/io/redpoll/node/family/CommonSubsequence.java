@@ -36,39 +36,39 @@ final class CommonSubsequence {
     private final int rowStrideBytes;
 
     /// For each byte value, the address of its bits in M; 0 if one of the strings does not contain it.
-    private final long[] maskAddresses = new long[256];
+    private final long[] matchMaskAddressByByte = new long[256];
 
     private final long emptyMaskAddress;
     private long rowsAddress;
 
     /// @param arena the arena from which all memory is allocated; the strings must stay valid until it is closed
-    CommonSubsequence(Slice one, Slice other, Arena arena) {
-        this.firstAddress = one.address();
-        this.firstLength = one.length();
-        this.secondAddress = other.address();
-        this.secondLength = other.length();
+    CommonSubsequence(Slice first, Slice second, Arena arena) {
+        this.firstAddress = first.address();
+        this.firstLength = first.length();
+        this.secondAddress = second.address();
+        this.secondLength = second.length();
         this.arena = arena;
         this.wordsPerRow = (secondLength + 63) >>> 6;
         this.rowStrideBytes = (secondLength + 7) >>> 3;
         this.emptyMaskAddress = allocate(wordsPerRow * 8L);
         for (int i = 0; i < firstLength; i++) {
-            int value = Memory.getByte(this.firstAddress + i) & 0xff;
-            if (maskAddresses[value] == 0) {
-                maskAddresses[value] = allocate(wordsPerRow * 8L);
+            int byteValue = Memory.getByte(this.firstAddress + i) & 0xff;
+            if (matchMaskAddressByByte[byteValue] == 0) {
+                matchMaskAddressByByte[byteValue] = allocate(wordsPerRow * 8L);
             }
         }
         for (int j = 0; j < secondLength; j++) {
-            long mask = maskAddresses[Memory.getByte(this.secondAddress + j) & 0xff];
-            if (mask != 0) {
-                long at = mask + ((j >>> 6) << 3);
-                Memory.putLong(at, Memory.getLong(at) | (1L << j));
+            long maskAddress = matchMaskAddressByByte[Memory.getByte(this.secondAddress + j) & 0xff];
+            if (maskAddress != 0) {
+                long wordAddress = maskAddress + ((j >>> 6) << 3);
+                Memory.putLong(wordAddress, Memory.getLong(wordAddress) | (1L << j));
             }
         }
     }
 
     /// An upper estimate of the memory for two strings: a row of bits for each byte of the first, and the masks.
-    static long estimateMemoryBytes(Slice one, Slice other) {
-        return (one.length() + 260L) * (other.length() / Byte.SIZE + 2 * Long.BYTES);
+    static long estimateMemoryBytes(Slice first, Slice second) {
+        return (first.length() + 260L) * (second.length() / Byte.SIZE + 2 * Long.BYTES);
     }
 
     private long allocate(long bytes) {
@@ -77,12 +77,12 @@ final class CommonSubsequence {
 
     /// Returns only the length, and needs memory for a single row.
     int computeLength() {
-        long row = allocate(wordsPerRow * 8L);
-        fillRowWithOnes(row);
+        long rowAddress = allocate(wordsPerRow * 8L);
+        fillRowWithOnes(rowAddress);
         for (int i = 0; i < firstLength; i++) {
-            computeNextRow(row, row, i);
+            computeNextRow(rowAddress, rowAddress, i);
         }
-        return countZeroBits(row);
+        return countZeroBits(rowAddress);
     }
 
     /// Returns the length, and keeps all rows for [#backtrack(Matches)].
@@ -95,55 +95,56 @@ final class CommonSubsequence {
         return countZeroBits(rowAddress(firstLength));
     }
 
-    private long rowAddress(int number) {
-        return rowsAddress + (long) number * rowStrideBytes;
+    private long rowAddress(int rowIndex) {
+        return rowsAddress + (long) rowIndex * rowStrideBytes;
     }
 
-    private void fillRowWithOnes(long row) {
-        Memory.fill(row, wordsPerRow * 8L, (byte) -1);
+    private void fillRowWithOnes(long rowAddress) {
+        Memory.fill(rowAddress, wordsPerRow * 8L, (byte) -1);
     }
 
-    private void computeNextRow(long above, long row, int index) {
-        int value = Memory.getByte(firstAddress + index) & 0xff;
-        long mask = maskAddresses[value] == 0 ? emptyMaskAddress : maskAddresses[value];
+    private void computeNextRow(long previousRowAddress, long rowAddress, int firstStringIndex) {
+        int byteValue = Memory.getByte(firstAddress + firstStringIndex) & 0xff;
+        long maskAddress =
+                matchMaskAddressByByte[byteValue] == 0 ? emptyMaskAddress : matchMaskAddressByByte[byteValue];
         long carry = 0;
-        for (int at = 0; at < wordsPerRow << 3; at += 8) {
-            long before = Memory.getLong(above + at);
-            long matches = Memory.getLong(mask + at);
-            long added = before & matches;
-            long sum = before + added;
-            long carried = sum + carry;
-            carry = Long.compareUnsigned(sum, before) < 0 || Long.compareUnsigned(carried, sum) < 0 ? 1 : 0;
-            Memory.putLong(row + at, carried | (before & ~matches));
+        for (int byteOffset = 0; byteOffset < wordsPerRow << 3; byteOffset += 8) {
+            long previousWord = Memory.getLong(previousRowAddress + byteOffset);
+            long matches = Memory.getLong(maskAddress + byteOffset);
+            long matchedBits = previousWord & matches;
+            long sum = previousWord + matchedBits;
+            long sumWithCarry = sum + carry;
+            carry = Long.compareUnsigned(sum, previousWord) < 0 || Long.compareUnsigned(sumWithCarry, sum) < 0 ? 1 : 0;
+            Memory.putLong(rowAddress + byteOffset, sumWithCarry | (previousWord & ~matches));
         }
     }
 
-    private int countZeroBits(long row) {
+    private int countZeroBits(long rowAddress) {
         int zeros = 0;
-        for (int word = 0; word < wordsPerRow; word++) {
-            int bits = Math.min(64, secondLength - (word << 6));
-            long valid = -1L >>> (64 - bits);
-            zeros += Long.bitCount(~Memory.getLong(row + ((long) word << 3)) & valid);
+        for (int wordIndex = 0; wordIndex < wordsPerRow; wordIndex++) {
+            int bitCount = Math.min(64, secondLength - (wordIndex << 6));
+            long validBitsMask = -1L >>> (64 - bitCount);
+            zeros += Long.bitCount(~Memory.getLong(rowAddress + ((long) wordIndex << 3)) & validBitsMask);
         }
         return zeros;
     }
 
     /// Receives the matching bytes, from the last to the first.
     interface Matches {
-        /// Reports that byte `i` of the first string matches byte `j` of the second, and is part of the subsequence.
-        /// Called from the last match to the first.
-        void onMatch(int i, int j);
+        /// Reports that byte `indexInFirst` of the first string matches byte `indexInSecond` of the second,
+        /// and is part of the subsequence. Called from the last match to the first.
+        void onMatch(int indexInFirst, int indexInSecond);
     }
 
     /// Backtracks from the end of both strings and reports each match. Call [#computeLengthKeepingRows()] first.
-    void backtrack(Matches matches) {
+    void backtrack(Matches matchVisitor) {
         int i = firstLength;
         int j = secondLength;
         while (i > 0 && j > 0) {
             if (Memory.getByte(firstAddress + i - 1) == Memory.getByte(secondAddress + j - 1)) {
                 i--;
                 j--;
-                matches.onMatch(i, j);
+                matchVisitor.onMatch(i, j);
             } else if (lengthGrowsAt(i, j)) {
                 i--;
             } else {
@@ -153,8 +154,8 @@ final class CommonSubsequence {
     }
 
     /// Whether L(i, j) is more than L(i, j − 1).
-    private boolean lengthGrowsAt(int i, int j) {
-        long word = Memory.getLong(rowAddress(i) + (((j - 1) >>> 6) << 3));
-        return ((word >>> (j - 1)) & 1) == 0;
+    private boolean lengthGrowsAt(int firstPrefixLength, int secondPrefixLength) {
+        long word = Memory.getLong(rowAddress(firstPrefixLength) + (((secondPrefixLength - 1) >>> 6) << 3));
+        return ((word >>> (secondPrefixLength - 1)) & 1) == 0;
     }
 }

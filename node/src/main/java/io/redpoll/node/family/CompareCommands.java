@@ -94,12 +94,12 @@ public final class CompareCommands implements Family {
         }
     }
 
-    private static void deleteIfConditionHolds(Call call, ValueCondition comparison, Slice given) {
+    private static void deleteIfConditionHolds(Call call, ValueCondition condition, Slice expected) {
         var value = call.strings().get(call.at(1));
         if (value != null) {
             call.expectWork(value.length() / BYTES_HASHED_PER_STEP);
         }
-        if (value != null && comparison.holds(value, given)) {
+        if (value != null && condition.holds(value, expected)) {
             deleteAndReply(call, call.at(1));
         } else {
             call.reply().integer(0);
@@ -121,11 +121,11 @@ public final class CompareCommands implements Family {
     /// Replies with the subsequence; its length with LEN; with IDX the positions of its parts in both strings, from the
     /// last to the first, and its length.
     void lcs(Call call) {
-        var one = stringOrEmptyAt(call, 1);
-        var other = stringOrEmptyAt(call, 2);
+        var firstString = stringOrEmptyAt(call, 1);
+        var secondString = stringOrEmptyAt(call, 2);
         boolean wantsLength = false;
         boolean wantsRanges = false;
-        boolean withLengths = false;
+        boolean withMatchLengths = false;
         long matchLengthMin = 0;
         var options = call.optionsFrom(3);
         while (options.next()) {
@@ -134,7 +134,7 @@ public final class CompareCommands implements Family {
             } else if (options.is("IDX")) {
                 wantsRanges = true;
             } else if (options.is("WITHMATCHLEN")) {
-                withLengths = true;
+                withMatchLengths = true;
             } else if (options.is("MINMATCHLEN") && options.hasArgumentsLeft(1)) {
                 matchLengthMin = options.nextLong();
             } else {
@@ -145,38 +145,41 @@ public final class CompareCommands implements Family {
             throw CommandException.error("If you want both the length and indexes, please just use IDX.");
         }
         // The limit is that of Redis, whose table needs 4 bytes for each pair of bytes; ours needs a bit.
-        if ((one.length() + 1L) * (other.length() + 1L) > lcsMemoryBytesMax.getAsLong() / 4) {
+        if ((firstString.length() + 1L) * (secondString.length() + 1L) > lcsMemoryBytesMax.getAsLong() / 4) {
             throw CommandException.error("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
-        call.expectWork((long) one.length() * other.length() / PAIRS_COMPARED_PER_STEP + one.length() + other.length());
-        call.memory().reserveOffHeap(CommonSubsequence.estimateMemoryBytes(one, other));
+        call.expectWork((long) firstString.length() * secondString.length() / PAIRS_COMPARED_PER_STEP
+                + firstString.length()
+                + secondString.length());
+        call.memory().reserveOffHeap(CommonSubsequence.estimateMemoryBytes(firstString, secondString));
         try (var arena = Arena.ofConfined()) {
-            var common = new CommonSubsequence(one, other, arena);
+            var subsequence = new CommonSubsequence(firstString, secondString, arena);
             if (wantsLength) {
-                call.reply().integer(common.computeLength());
+                call.reply().integer(subsequence.computeLength());
             } else if (wantsRanges) {
-                replyRanges(call.reply(), common, matchLengthMin, withLengths);
+                replyRanges(call.reply(), subsequence, matchLengthMin, withMatchLengths);
             } else {
-                int bytes = common.computeLengthKeepingRows();
-                long text = SwappablePages.allocate(Math.max(1, bytes), arena);
-                long from = one.address();
-                var end = new long[] {text + bytes};
-                common.backtrack((i, j) -> Memory.putByte(--end[0], Memory.getByte(from + i)));
-                call.reply().bulk(text, bytes);
+                int resultLength = subsequence.computeLengthKeepingRows();
+                long resultAddress = SwappablePages.allocate(Math.max(1, resultLength), arena);
+                long firstStringAddress = firstString.address();
+                var writeAddress = new long[] {resultAddress + resultLength};
+                subsequence.backtrack(
+                        (i, j) -> Memory.putByte(--writeAddress[0], Memory.getByte(firstStringAddress + i)));
+                call.reply().bulk(resultAddress, resultLength);
             }
         }
     }
 
     private static void replyRanges(
-            RespWriter reply, CommonSubsequence common, long matchLengthMin, boolean withLengths) {
-        int length = common.computeLengthKeepingRows();
+            RespWriter reply, CommonSubsequence subsequence, long matchLengthMin, boolean withMatchLengths) {
+        int length = subsequence.computeLengthKeepingRows();
         reply.map(2);
         reply.bulk("matches");
-        int mark = reply.size();
-        var ranges = new Ranges(reply, matchLengthMin, withLengths);
-        common.backtrack(ranges);
+        int replyStartIndex = reply.size();
+        var ranges = new Ranges(reply, matchLengthMin, withMatchLengths);
+        subsequence.backtrack(ranges);
         ranges.flushRange();
-        reply.insertArrayHeader(mark, ranges.rangeCount);
+        reply.insertArrayHeader(replyStartIndex, ranges.rangeCount);
         reply.bulk("len");
         reply.integer(length);
     }
@@ -197,45 +200,45 @@ public final class CompareCommands implements Family {
     private static final class Ranges implements CommonSubsequence.Matches {
         private final RespWriter reply;
         private final long matchLengthMin;
-        private final boolean withLengths;
+        private final boolean withMatchLengths;
         private int startInFirst;
         private int startInSecond;
         private int rangeLength;
         int rangeCount;
 
-        Ranges(RespWriter reply, long matchLengthMin, boolean withLengths) {
+        Ranges(RespWriter reply, long matchLengthMin, boolean withMatchLengths) {
             this.reply = reply;
             this.matchLengthMin = matchLengthMin;
-            this.withLengths = withLengths;
+            this.withMatchLengths = withMatchLengths;
         }
 
         @Override
-        public void onMatch(int i, int j) {
-            if (i != startInFirst - 1 || j != startInSecond - 1) {
+        public void onMatch(int indexInFirst, int indexInSecond) {
+            if (indexInFirst != startInFirst - 1 || indexInSecond != startInSecond - 1) {
                 flushRange();
             }
-            startInFirst = i;
-            startInSecond = j;
+            startInFirst = indexInFirst;
+            startInSecond = indexInSecond;
             rangeLength++;
         }
 
         void flushRange() {
             if (rangeLength > 0 && rangeLength >= matchLengthMin) {
                 rangeCount++;
-                reply.array(withLengths ? 3 : 2);
+                reply.array(withMatchLengths ? 3 : 2);
                 replyStartAndEnd(startInFirst);
                 replyStartAndEnd(startInSecond);
-                if (withLengths) {
+                if (withMatchLengths) {
                     reply.integer(rangeLength);
                 }
             }
             rangeLength = 0;
         }
 
-        private void replyStartAndEnd(int from) {
+        private void replyStartAndEnd(int startIndex) {
             reply.array(2);
-            reply.integer(from);
-            reply.integer(from + rangeLength - 1);
+            reply.integer(startIndex);
+            reply.integer(startIndex + rangeLength - 1);
         }
     }
 }

@@ -30,12 +30,12 @@ public final class ConfigCommands implements Family {
 
     private static final int STEPS_PER_PATTERN_BYTE = 25;
 
-    private final Config settings;
+    private final Config nodeConfig;
     private final Runnable resetStatistics;
 
     /// @param resetStatistics resets the counters that INFO shows
-    public ConfigCommands(Config settings, Runnable resetStatistics) {
-        this.settings = settings;
+    public ConfigCommands(Config nodeConfig, Runnable resetStatistics) {
+        this.nodeConfig = nodeConfig;
         this.resetStatistics = resetStatistics;
     }
 
@@ -56,18 +56,18 @@ public final class ConfigCommands implements Family {
 
     /// Replies with a map from name to value; empty if nothing matches.
     void configGet(Call call) {
-        long steps = 0;
+        long workSteps = 0;
         for (int i = 2; i < call.count(); i++) {
-            steps += STEPS_PER_PATTERN
+            workSteps += STEPS_PER_PATTERN
                     + (long) STEPS_PER_PATTERN_BYTE * call.at(i).length();
         }
-        call.expectWork(steps);
-        var found = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
+        call.expectWork(workSteps);
+        var matchingSettings = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
         for (int i = 2; i < call.count(); i++) {
-            settings.collectMatching(call.at(i), found);
+            nodeConfig.collectMatching(call.at(i), matchingSettings);
         }
-        call.reply().map(found.size());
-        found.forEach((name, value) -> {
+        call.reply().map(matchingSettings.size());
+        matchingSettings.forEach((name, value) -> {
             call.reply().bulk(name);
             call.reply().bulk(LosslessUtf8.encode(value));
         });
@@ -99,7 +99,7 @@ public final class ConfigCommands implements Family {
             call.expectWork(Long.MAX_VALUE); // it waits for the disk
         }
         try {
-            settings.applyConfigSet(assignments);
+            nodeConfig.applyConfigSet(assignments);
         } catch (ConfigException e) {
             throw CommandException.error(e.reason());
         }
@@ -116,7 +116,7 @@ public final class ConfigCommands implements Family {
     void configRewrite(Call call) {
         call.expectWork(Long.MAX_VALUE); // it waits for the disk
         try {
-            settings.rewrite();
+            nodeConfig.rewrite();
         } catch (ConfigException e) {
             throw CommandException.error(e.reason());
         } catch (IOException e) {

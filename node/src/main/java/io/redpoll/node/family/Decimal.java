@@ -38,8 +38,8 @@ final class Decimal {
     /// Adds two numbers, and returns the sum in its shortest text form.
     ///
     /// @throws CommandException if one of them is not a number, or the sum is too large
-    static String sum(String one, String other) {
-        return sum(parse(one), parse(other));
+    static String sum(String left, String right) {
+        return sum(parse(left), parse(right));
     }
 
     /// Like [#sum(String, String)], of numbers that were parsed before.

@@ -28,9 +28,9 @@ final class DistinctDraws {
 
     /// Returns whether the element is new.
     boolean add(Slice element) {
-        long bytes = (long) DRAW_OVERHEAD_BYTES + element.length();
+        long drawCostBytes = (long) DRAW_OVERHEAD_BYTES + element.length();
         boolean isNew = drawnElements.add(element);
-        repeatBudgetBytes += isNew ? REPEATS_ALLOWED_PER_ELEMENT * bytes : -bytes;
+        repeatBudgetBytes += isNew ? REPEATS_ALLOWED_PER_ELEMENT * drawCostBytes : -drawCostBytes;
         return isNew;
     }
 

@@ -7,13 +7,13 @@ import io.redpoll.platform.bytes.Slice;
 final class ElementsReply {
     private final Call call;
     private final ScanOptions options;
-    private final int replyStart;
+    private final int replyStartIndex;
     private int itemCount;
 
     ElementsReply(Call call, ScanOptions options) {
         this.call = call;
         this.options = options;
-        this.replyStart = call.reply().size();
+        this.replyStartIndex = call.reply().size();
     }
 
     /// Writes the empty reply for a missing key. As in Redis, this reply takes precedence over an error in the options.
@@ -24,7 +24,7 @@ final class ElementsReply {
     }
 
     /// Adds an element, if its name matches the scan's pattern.
-    void add(Slice name) {
+    void addIfMatches(Slice name) {
         if (options.matchesPattern(name)) {
             call.reply().bulk(name);
             itemCount++;
@@ -32,7 +32,7 @@ final class ElementsReply {
     }
 
     /// Adds an element and its value, if its name matches the scan's pattern.
-    void add(Slice name, Slice value) {
+    void addIfMatches(Slice name, Slice value) {
         if (options.matchesPattern(name)) {
             call.reply().bulk(name);
             call.reply().bulk(value);
@@ -41,7 +41,7 @@ final class ElementsReply {
     }
 
     /// Adds a member and its score, if its name matches the scan's pattern. The score is a string even in RESP3.
-    void add(Slice name, double score) {
+    void addIfMatches(Slice name, double score) {
         if (options.matchesPattern(name)) {
             call.reply().bulk(name);
             call.reply().bulk(score);
@@ -52,8 +52,8 @@ final class ElementsReply {
     /// Completes the reply.
     void finishWithCursor(long cursor) {
         var reply = call.reply();
-        reply.insertArrayHeader(replyStart, itemCount);
-        reply.insertBulk(replyStart, call.scratch(Long.toUnsignedString(cursor)));
-        reply.insertArrayHeader(replyStart, 2);
+        reply.insertArrayHeader(replyStartIndex, itemCount);
+        reply.insertBulk(replyStartIndex, call.scratch(Long.toUnsignedString(cursor)));
+        reply.insertArrayHeader(replyStartIndex, 2);
     }
 }

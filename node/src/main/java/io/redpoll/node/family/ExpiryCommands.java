@@ -58,40 +58,40 @@ public final class ExpiryCommands implements Family {
 
     private static void setExpiry(Call call, ExpiryForm form) {
         var key = call.at(1);
-        boolean onlyWithout = false;
-        boolean onlyWith = false;
-        boolean onlyLater = false;
-        boolean onlyEarlier = false;
+        boolean onlyIfNoExpiry = false;
+        boolean onlyIfHasExpiry = false;
+        boolean onlyIfLater = false;
+        boolean onlyIfEarlier = false;
         var options = call.optionsFrom(3);
         while (options.next()) {
             if (options.is("NX")) {
-                onlyWithout = true;
+                onlyIfNoExpiry = true;
             } else if (options.is("XX")) {
-                onlyWith = true;
+                onlyIfHasExpiry = true;
             } else if (options.is("GT")) {
-                onlyLater = true;
+                onlyIfLater = true;
             } else if (options.is("LT")) {
-                onlyEarlier = true;
+                onlyIfEarlier = true;
             } else {
                 throw CommandException.error("Unsupported option " + options.currentArgument());
             }
         }
-        if (onlyWithout && (onlyWith || onlyLater || onlyEarlier)) {
+        if (onlyIfNoExpiry && (onlyIfHasExpiry || onlyIfLater || onlyIfEarlier)) {
             throw CommandException.error("NX and XX, GT or LT options at the same time are not compatible");
         }
-        if (onlyLater && onlyEarlier) {
+        if (onlyIfLater && onlyIfEarlier) {
             throw CommandException.error("GT and LT options at the same time are not compatible");
         }
-        long at = ExpiryParser.toUnixMs(call, call.longAt(2), form);
-        long current = call.keys().expiresAt(key);
-        boolean expires = current >= 0;
-        boolean holds = current != -2
-                && !(onlyWithout && expires)
-                && !(onlyWith && !expires)
-                && !(onlyLater && (!expires || at <= current))
-                && !(onlyEarlier && expires && at >= current);
-        if (holds && call.keys().expireAt(key, at)) {
-            journalExpiryOrDeletion(call, key, at);
+        long expiresAtMs = ExpiryParser.toUnixMs(call, call.longAt(2), form);
+        long currentExpiryMs = call.keys().expiresAt(key);
+        boolean hasExpiry = currentExpiryMs >= 0;
+        boolean conditionHolds = currentExpiryMs != -2
+                && !(onlyIfNoExpiry && hasExpiry)
+                && !(onlyIfHasExpiry && !hasExpiry)
+                && !(onlyIfLater && (!hasExpiry || expiresAtMs <= currentExpiryMs))
+                && !(onlyIfEarlier && hasExpiry && expiresAtMs >= currentExpiryMs);
+        if (conditionHolds && call.keys().expireAt(key, expiresAtMs)) {
+            journalExpiryOrDeletion(call, key, expiresAtMs);
             call.reply().integer(1);
         } else {
             call.reply().integer(0);
@@ -99,16 +99,16 @@ public final class ExpiryCommands implements Family {
     }
 
     /// Journals the expiry time that was just set, or a deletion if it has passed.
-    static void journalExpiryOrDeletion(Call call, Slice key, long atMs) {
-        if (atMs <= call.nowMs()) {
-            var record = call.journalAs(2);
-            record.bulk(JournalKeywords.DEL);
-            record.bulk(key);
+    static void journalExpiryOrDeletion(Call call, Slice key, long expiresAtMs) {
+        if (expiresAtMs <= call.nowMs()) {
+            var journalRecord = call.journalAs(2);
+            journalRecord.bulk(JournalKeywords.DEL);
+            journalRecord.bulk(key);
         } else {
-            var record = call.journalAs(3);
-            record.bulk(JournalKeywords.PEXPIREAT);
-            record.bulk(key);
-            record.bulk(atMs);
+            var journalRecord = call.journalAs(3);
+            journalRecord.bulk(JournalKeywords.PEXPIREAT);
+            journalRecord.bulk(key);
+            journalRecord.bulk(expiresAtMs);
         }
     }
 
@@ -120,8 +120,8 @@ public final class ExpiryCommands implements Family {
 
     /// Replies with the seconds, rounded; -1 if the key does not expire, -2 if there is none.
     void ttl(Call call) {
-        long at = call.keys().expiresAt(call.at(1));
-        call.reply().integer(at < 0 ? at : roundedSeconds(Math.max(0, at - call.nowMs())));
+        long expiresAtMs = call.keys().expiresAt(call.at(1));
+        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : roundedSeconds(Math.max(0, expiresAtMs - call.nowMs())));
     }
 
     final Command pttl = reads("pttl key", FAST)
@@ -132,8 +132,8 @@ public final class ExpiryCommands implements Family {
 
     /// Replies with the milliseconds; -1 if the key does not expire, -2 if there is none.
     void pttl(Call call) {
-        long at = call.keys().expiresAt(call.at(1));
-        call.reply().integer(at < 0 ? at : Math.max(0, at - call.nowMs()));
+        long expiresAtMs = call.keys().expiresAt(call.at(1));
+        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : Math.max(0, expiresAtMs - call.nowMs()));
     }
 
     final Command expiretime = reads("expiretime key", FAST)
@@ -143,8 +143,8 @@ public final class ExpiryCommands implements Family {
 
     /// Replies with the time, rounded; -1 if the key does not expire, -2 if there is none.
     void expiretime(Call call) {
-        long at = call.keys().expiresAt(call.at(1));
-        call.reply().integer(at < 0 ? at : roundedSeconds(at));
+        long expiresAtMs = call.keys().expiresAt(call.at(1));
+        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : roundedSeconds(expiresAtMs));
     }
 
     private static long roundedSeconds(long ms) {

@@ -36,19 +36,19 @@ final class ExpiryParser {
 
     /// Converts a time to milliseconds since 1970. As for SET, zero and negative numbers are errors (t_string.c,
     /// getExpireMillisecondsOrReply).
-    static long positiveToUnixMs(Call call, long amount, ExpiryForm form) {
-        if (amount <= 0) {
+    static long positiveToUnixMs(Call call, long timeValue, ExpiryForm form) {
+        if (timeValue <= 0) {
             throw CommandException.invalidExpireTime(call.command().name);
         }
-        return toUnixMs(call, amount, form);
+        return toUnixMs(call, timeValue, form);
     }
 
     /// Milliseconds since 1970.
     ///
     /// @throws CommandException if that does not fit 64 bits
-    static long toUnixMs(Call call, long amount, ExpiryForm form) {
+    static long toUnixMs(Call call, long timeValue, ExpiryForm form) {
         try {
-            long ms = form.isInSeconds() ? Math.multiplyExact(amount, 1000L) : amount;
+            long ms = form.isInSeconds() ? Math.multiplyExact(timeValue, 1000L) : timeValue;
             return form.isRelative() ? Math.addExact(ms, call.nowOrWallClockMs()) : ms;
         } catch (ArithmeticException e) {
             throw CommandException.invalidExpireTime(call.command().name);

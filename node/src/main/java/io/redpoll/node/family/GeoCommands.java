@@ -34,50 +34,57 @@ public final class GeoCommands implements Family {
 
     /// Replies with the number of new members; with CH, of members that are new or have moved.
     void geoadd(Call call) {
-        boolean nx = false;
-        boolean xx = false;
-        boolean ch = false;
-        int from = 2;
-        for (; from < call.count(); from++) {
-            var word = call.at(from);
+        boolean onlyNewMembers = false;
+        boolean onlyExistingMembers = false;
+        boolean countsChangedMembers = false;
+        int firstPositionIndex = 2;
+        for (; firstPositionIndex < call.count(); firstPositionIndex++) {
+            var word = call.at(firstPositionIndex);
             if (word.is("NX")) {
-                nx = true;
+                onlyNewMembers = true;
             } else if (word.is("XX")) {
-                xx = true;
+                onlyExistingMembers = true;
             } else if (word.is("CH")) {
-                ch = true;
+                countsChangedMembers = true;
             } else {
                 break;
             }
         }
-        if ((call.count() - from) % 3 != 0 || from == call.count() || (nx && xx)) {
+        if ((call.count() - firstPositionIndex) % 3 != 0
+                || firstPositionIndex == call.count()
+                || (onlyNewMembers && onlyExistingMembers)) {
             throw SYNTAX;
         }
-        for (int i = from; i < call.count(); i += 3) {
+        for (int i = firstPositionIndex; i < call.count(); i += 3) {
             parsePositionScore(call, i);
         }
-        addPositions(call, from, nx, xx, ch);
+        addPositions(call, firstPositionIndex, onlyNewMembers, onlyExistingMembers, countsChangedMembers);
     }
 
-    private static void addPositions(Call call, int from, boolean nx, boolean xx, boolean ch) {
-        var set = call.sortedSets();
-        set.openForWrite(call.at(1));
-        int added = 0;
-        int moved = 0;
-        for (int i = from; i < call.count(); i += 3) {
+    private static void addPositions(
+            Call call,
+            int firstPositionIndex,
+            boolean onlyNewMembers,
+            boolean onlyExistingMembers,
+            boolean countsChangedMembers) {
+        var sortedSet = call.sortedSets();
+        sortedSet.openForWrite(call.at(1));
+        int addedCount = 0;
+        int movedCount = 0;
+        for (int i = firstPositionIndex; i < call.count(); i += 3) {
             double score = parsePositionScore(call, i);
             var member = call.at(i + 2);
-            double before = set.score(member);
-            boolean isNew = Double.isNaN(before);
-            if ((isNew ? xx : nx) || score == before) {
+            double oldScore = sortedSet.score(member);
+            boolean isNew = Double.isNaN(oldScore);
+            if ((isNew ? onlyExistingMembers : onlyNewMembers) || score == oldScore) {
                 continue;
             }
-            set.put(member, score);
-            added += isNew ? 1 : 0;
-            moved += isNew ? 0 : 1;
+            sortedSet.put(member, score);
+            addedCount += isNew ? 1 : 0;
+            movedCount += isNew ? 0 : 1;
         }
-        set.finishChanges(Event.ZADD);
-        call.reply().integer(ch ? added + moved : added);
+        sortedSet.finishChanges(Event.ZADD);
+        call.reply().integer(countsChangedMembers ? addedCount + movedCount : addedCount);
     }
 
     /// The score of the position given by the longitude at an index and the latitude after it.
@@ -103,11 +110,11 @@ public final class GeoCommands implements Family {
 
     /// Replies with an array: for each member an array of longitude and latitude, or nil.
     void geopos(Call call) {
-        var set = call.sortedSets();
-        set.open(call.at(1));
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            double score = set.score(call.at(i));
+            double score = sortedSet.score(call.at(i));
             if (Double.isNaN(score)) {
                 call.reply().nilArray();
             } else {
@@ -129,27 +136,28 @@ public final class GeoCommands implements Family {
 
     /// Replies with an array: for each member a string or nil.
     void geohash(Call call) {
-        var set = call.sortedSets();
-        set.open(call.at(1));
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            double score = set.score(call.at(i));
+            double score = sortedSet.score(call.at(i));
             if (Double.isNaN(score)) {
                 call.reply().nil();
             } else {
                 call.reply()
-                        .bulk(toBase32(
-                                GeoHash.encodeStandard(GeoHash.decodeLongitude(score), GeoHash.decodeLatitude(score))));
+                        .bulk(toBase32(GeoHash.encodeStandardGeohash(
+                                GeoHash.decodeLongitude(score), GeoHash.decodeLatitude(score))));
             }
         }
     }
 
     /// Encodes a geohash as text. Only two bits are left for the last character; as in Redis, that character is always
     /// 0 (geo.c, geohashCommand).
-    private static String toBase32(long bits) {
+    private static String toBase32(long geohashBits) {
         var letters = new StringBuilder(GEOHASH_LENGTH);
         for (int i = 1; i < GEOHASH_LENGTH; i++) {
-            letters.append(BASE32_ALPHABET.charAt((int) (bits >>> (GEOHASH_BITS - i * BITS_PER_CHARACTER)) & 31));
+            letters.append(
+                    BASE32_ALPHABET.charAt((int) (geohashBits >>> (GEOHASH_BITS - i * BITS_PER_CHARACTER)) & 31));
         }
         return letters.append(BASE32_ALPHABET.charAt(0)).toString();
     }
@@ -164,21 +172,21 @@ public final class GeoCommands implements Family {
         if (call.count() > 5) {
             throw SYNTAX;
         }
-        double meters = call.count() == 5 ? GeoUnit.parseMetersPerUnit(call.at(4)) : 1;
-        var set = call.sortedSets();
-        set.open(call.at(1));
-        double one = set.score(call.at(2));
-        double other = set.score(call.at(3));
-        if (Double.isNaN(one) || Double.isNaN(other)) {
+        double metersPerUnit = call.count() == 5 ? GeoUnit.parseMetersPerUnit(call.at(4)) : 1;
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
+        double firstScore = sortedSet.score(call.at(2));
+        double secondScore = sortedSet.score(call.at(3));
+        if (Double.isNaN(firstScore) || Double.isNaN(secondScore)) {
             call.reply().nil();
             return;
         }
-        double distance = GeoHash.distanceMeters(
-                GeoHash.decodeLongitude(one),
-                GeoHash.decodeLatitude(one),
-                GeoHash.decodeLongitude(other),
-                GeoHash.decodeLatitude(other));
-        call.reply().bulk(GeoUnit.formatDistance(distance / meters));
+        double distanceMeters = GeoHash.distanceMeters(
+                GeoHash.decodeLongitude(firstScore),
+                GeoHash.decodeLatitude(firstScore),
+                GeoHash.decodeLongitude(secondScore),
+                GeoHash.decodeLatitude(secondScore));
+        call.reply().bulk(GeoUnit.formatDistance(distanceMeters / metersPerUnit));
     }
 
     /// The score of the member that is the center of a search.

@@ -7,8 +7,8 @@ import java.util.List;
 /// are needed. Members are found cell by cell in the order of this list, as in Redis (geohash_helper.c,
 /// geohashCalculateAreasByShapeWGS84): without ASC or DESC, a search returns members in this order.
 ///
-/// @param step the precision of the cells: the number of bits for longitude, and also for latitude
-record GeoCover(int step, List<Long> cells) {
+/// @param precisionBits the precision of the cells: the number of bits for longitude, and also for latitude
+record GeoCover(int precisionBits, List<Long> cells) {
     /// Steps to the east and to the north for each neighbour, in Redis's order.
     private static final int[][] NEIGHBOUR_OFFSETS = {
         {0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}
@@ -16,41 +16,41 @@ record GeoCover(int step, List<Long> cells) {
 
     static GeoCover of(GeoShape shape) {
         var bounds = shape.bounds();
-        int step = GeoHash.stepForRadius(shape.enclosingRadiusMeters(), shape.latitude());
-        long center = GeoHash.cellAt(shape.longitude(), shape.latitude(), step);
-        if (step > 1 && !coversBounds(center, step, bounds)) {
-            step--;
-            center = GeoHash.cellAt(shape.longitude(), shape.latitude(), step);
+        int precisionBits = GeoHash.precisionBitsForRadius(shape.enclosingRadiusMeters(), shape.latitude());
+        long centerCell = GeoHash.cellAt(shape.longitude(), shape.latitude(), precisionBits);
+        if (precisionBits > 1 && !coversBounds(centerCell, precisionBits, bounds)) {
+            precisionBits--;
+            centerCell = GeoHash.cellAt(shape.longitude(), shape.latitude(), precisionBits);
         }
         var cells = new ArrayList<Long>();
-        long last = center;
-        for (var neighbour : NEIGHBOUR_OFFSETS) {
-            if (step >= 2 && !isNeighbourNeeded(center, step, neighbour, bounds)) {
+        long lastAddedCell = centerCell;
+        for (var neighbourOffset : NEIGHBOUR_OFFSETS) {
+            if (precisionBits >= 2 && !isNeighbourNeeded(centerCell, precisionBits, neighbourOffset, bounds)) {
                 continue;
             }
-            long cell = GeoHash.neighbour(center, step, neighbour[0], neighbour[1]);
+            long cell = GeoHash.neighbourCell(centerCell, precisionBits, neighbourOffset[0], neighbourOffset[1]);
             // If cells are huge, several neighbours may be the same cell.
-            if (cells.size() < 2 || cell != last) {
+            if (cells.size() < 2 || cell != lastAddedCell) {
                 cells.add(cell);
-                last = cell;
+                lastAddedCell = cell;
             }
         }
-        return new GeoCover(step, cells);
+        return new GeoCover(precisionBits, cells);
     }
 
     /// Whether a cell and its neighbours cover the bounds.
-    private static boolean coversBounds(long cell, int step, double[] bounds) {
-        return GeoHash.northEdge(GeoHash.neighbour(cell, step, 0, 1), step) >= bounds[3]
-                && GeoHash.southEdge(GeoHash.neighbour(cell, step, 0, -1), step) <= bounds[1]
-                && GeoHash.eastEdge(GeoHash.neighbour(cell, step, 1, 0), step) >= bounds[2]
-                && GeoHash.westEdge(GeoHash.neighbour(cell, step, -1, 0), step) <= bounds[0];
+    private static boolean coversBounds(long cell, int precisionBits, double[] bounds) {
+        return GeoHash.northEdge(GeoHash.neighbourCell(cell, precisionBits, 0, 1), precisionBits) >= bounds[3]
+                && GeoHash.southEdge(GeoHash.neighbourCell(cell, precisionBits, 0, -1), precisionBits) <= bounds[1]
+                && GeoHash.eastEdge(GeoHash.neighbourCell(cell, precisionBits, 1, 0), precisionBits) >= bounds[2]
+                && GeoHash.westEdge(GeoHash.neighbourCell(cell, precisionBits, -1, 0), precisionBits) <= bounds[0];
     }
 
     /// A neighbour is not needed if the cell itself extends beyond the bounds on that side.
-    private static boolean isNeighbourNeeded(long cell, int step, int[] neighbour, double[] bounds) {
-        return !(neighbour[1] < 0 && GeoHash.southEdge(cell, step) < bounds[1])
-                && !(neighbour[1] > 0 && GeoHash.northEdge(cell, step) > bounds[3])
-                && !(neighbour[0] < 0 && GeoHash.westEdge(cell, step) < bounds[0])
-                && !(neighbour[0] > 0 && GeoHash.eastEdge(cell, step) > bounds[2]);
+    private static boolean isNeighbourNeeded(long cell, int precisionBits, int[] neighbourOffset, double[] bounds) {
+        return !(neighbourOffset[1] < 0 && GeoHash.southEdge(cell, precisionBits) < bounds[1])
+                && !(neighbourOffset[1] > 0 && GeoHash.northEdge(cell, precisionBits) > bounds[3])
+                && !(neighbourOffset[0] < 0 && GeoHash.westEdge(cell, precisionBits) < bounds[0])
+                && !(neighbourOffset[0] > 0 && GeoHash.eastEdge(cell, precisionBits) > bounds[2]);
     }
 }

@@ -9,7 +9,7 @@ final class GeoHash {
     /// The limit of the Mercator projection: EPSG:900913.
     static final double LATITUDE_MAX = 85.05112878;
 
-    static final int STEP_MAX = 26;
+    static final int PRECISION_BITS_MAX = 26;
 
     private static final double EARTH_RADIUS_METERS = 6372797.560856;
     private static final double MERCATOR_MAX_METERS = 20037726.37;
@@ -26,24 +26,24 @@ final class GeoHash {
 
     /// The score of a position.
     static long encode(double longitude, double latitude) {
-        return cellAt(longitude, latitude, STEP_MAX, LATITUDE_MAX);
+        return cellAt(longitude, latitude, PRECISION_BITS_MAX, LATITUDE_MAX);
     }
 
     /// The cell that contains a position.
-    static long cellAt(double longitude, double latitude, int step) {
-        return cellAt(longitude, latitude, step, LATITUDE_MAX);
+    static long cellAt(double longitude, double latitude, int precisionBits) {
+        return cellAt(longitude, latitude, precisionBits, LATITUDE_MAX);
     }
 
     /// The standard geohash, whose grid covers all latitudes, with 52 bits. Scores use Redis's own grid.
-    static long encodeStandard(double longitude, double latitude) {
-        return cellAt(longitude, latitude, STEP_MAX, 90);
+    static long encodeStandardGeohash(double longitude, double latitude) {
+        return cellAt(longitude, latitude, PRECISION_BITS_MAX, 90);
     }
 
-    private static long cellAt(double longitude, double latitude, int step, double latitudeMax) {
-        double scale = 1L << step;
-        long x = (long) ((longitude + LONGITUDE_MAX) / (2 * LONGITUDE_MAX) * scale);
-        long y = (long) ((latitude + latitudeMax) / (2 * latitudeMax) * scale);
-        return spreadBits(y) | (spreadBits(x) << 1);
+    private static long cellAt(double longitude, double latitude, int precisionBits, double latitudeMax) {
+        double scale = 1L << precisionBits;
+        long longitudeCellIndex = (long) ((longitude + LONGITUDE_MAX) / (2 * LONGITUDE_MAX) * scale);
+        long latitudeCellIndex = (long) ((latitude + latitudeMax) / (2 * latitudeMax) * scale);
+        return spreadBits(latitudeCellIndex) | (spreadBits(longitudeCellIndex) << 1);
     }
 
     /// Spreads the lower 32 bits over 64 bits, with a zero bit before each.
@@ -60,39 +60,39 @@ final class GeoHash {
     }
 
     /// The cell that is this many cells away. Wraps around the earth.
-    static long neighbour(long cell, int step, int eastOffset, int northOffset) {
-        long mask = (1L << step) - 1;
+    static long neighbourCell(long cell, int precisionBits, int eastOffset, int northOffset) {
+        long mask = (1L << precisionBits) - 1;
         return spreadBits((latitudeIndex(cell) + northOffset) & mask)
                 | (spreadBits((longitudeIndex(cell) + eastOffset) & mask) << 1);
     }
 
-    static double westEdge(long cell, int step) {
-        return -LONGITUDE_MAX + longitudeIndex(cell) * 1.0 / (1L << step) * (2 * LONGITUDE_MAX);
+    static double westEdge(long cell, int precisionBits) {
+        return -LONGITUDE_MAX + longitudeIndex(cell) * 1.0 / (1L << precisionBits) * (2 * LONGITUDE_MAX);
     }
 
-    static double eastEdge(long cell, int step) {
-        return -LONGITUDE_MAX + (longitudeIndex(cell) + 1) * 1.0 / (1L << step) * (2 * LONGITUDE_MAX);
+    static double eastEdge(long cell, int precisionBits) {
+        return -LONGITUDE_MAX + (longitudeIndex(cell) + 1) * 1.0 / (1L << precisionBits) * (2 * LONGITUDE_MAX);
     }
 
-    static double southEdge(long cell, int step) {
-        return -LATITUDE_MAX + latitudeIndex(cell) * 1.0 / (1L << step) * (2 * LATITUDE_MAX);
+    static double southEdge(long cell, int precisionBits) {
+        return -LATITUDE_MAX + latitudeIndex(cell) * 1.0 / (1L << precisionBits) * (2 * LATITUDE_MAX);
     }
 
-    static double northEdge(long cell, int step) {
-        return -LATITUDE_MAX + (latitudeIndex(cell) + 1) * 1.0 / (1L << step) * (2 * LATITUDE_MAX);
+    static double northEdge(long cell, int precisionBits) {
+        return -LATITUDE_MAX + (latitudeIndex(cell) + 1) * 1.0 / (1L << precisionBits) * (2 * LATITUDE_MAX);
     }
 
     /// The middle of a score's cell.
     static double decodeLongitude(double score) {
         long cell = cellOfScore(score);
-        double middle = (westEdge(cell, STEP_MAX) + eastEdge(cell, STEP_MAX)) / 2;
+        double middle = (westEdge(cell, PRECISION_BITS_MAX) + eastEdge(cell, PRECISION_BITS_MAX)) / 2;
         return Math.clamp(middle, -LONGITUDE_MAX, LONGITUDE_MAX);
     }
 
     /// The middle of a score's cell.
     static double decodeLatitude(double score) {
         long cell = cellOfScore(score);
-        double middle = (southEdge(cell, STEP_MAX) + northEdge(cell, STEP_MAX)) / 2;
+        double middle = (southEdge(cell, PRECISION_BITS_MAX) + northEdge(cell, PRECISION_BITS_MAX)) / 2;
         return Math.clamp(middle, -LATITUDE_MAX, LATITUDE_MAX);
     }
 
@@ -102,41 +102,48 @@ final class GeoHash {
     }
 
     /// The lowest score in a cell.
-    static long lowestScoreInCell(long cell, int step) {
-        return cell << (2 * (STEP_MAX - step));
+    static long lowestScoreInCell(long cell, int precisionBits) {
+        return cell << (2 * (PRECISION_BITS_MAX - precisionBits));
     }
 
     /// The precision (`step`) at which a cell and its eight neighbours cover everything within a distance of a
     /// position.
-    static int stepForRadius(double meters, double latitude) {
-        if (meters == 0) {
-            return STEP_MAX;
+    static int precisionBitsForRadius(double radiusMeters, double latitude) {
+        if (radiusMeters == 0) {
+            return PRECISION_BITS_MAX;
         }
-        int step = 1;
-        for (double range = meters; range < MERCATOR_MAX_METERS; range *= 2) {
-            step++;
+        int precisionBits = 1;
+        for (double rangeMeters = radiusMeters; rangeMeters < MERCATOR_MAX_METERS; rangeMeters *= 2) {
+            precisionBits++;
         }
-        step -= 2;
+        precisionBits -= 2;
         if (Math.abs(latitude) > POLAR_CIRCLE_LATITUDE) {
-            step--;
+            precisionBits--;
         }
         if (Math.abs(latitude) > NEAR_POLE_LATITUDE) {
-            step--;
+            precisionBits--;
         }
-        return Math.clamp(step, 1, STEP_MAX);
+        return Math.clamp(precisionBits, 1, PRECISION_BITS_MAX);
     }
 
     /// Meters along the great circle, by the haversine formula.
     static double distanceMeters(double longitude, double latitude, double otherLongitude, double otherLatitude) {
-        double v = Trigonometry.sin((otherLongitude * RADIANS_PER_DEGREE - longitude * RADIANS_PER_DEGREE) / 2);
-        if (v == 0) {
+        double halfLongitudeDeltaSine =
+                Trigonometry.sin((otherLongitude * RADIANS_PER_DEGREE - longitude * RADIANS_PER_DEGREE) / 2);
+        if (halfLongitudeDeltaSine == 0) {
             return latitudeDistanceMeters(latitude, otherLatitude);
         }
-        double one = latitude * RADIANS_PER_DEGREE;
-        double other = otherLatitude * RADIANS_PER_DEGREE;
-        double u = Trigonometry.sin((other - one) / 2);
-        double a = u * u + Trigonometry.cos(one) * Trigonometry.cos(other) * v * v;
-        return 2 * EARTH_RADIUS_METERS * Trigonometry.asin(Math.min(1, Math.sqrt(a))); // rounding must not yield NaN
+        double latitudeRadians = latitude * RADIANS_PER_DEGREE;
+        double otherLatitudeRadians = otherLatitude * RADIANS_PER_DEGREE;
+        double halfLatitudeDeltaSine = Trigonometry.sin((otherLatitudeRadians - latitudeRadians) / 2);
+        double haversine = halfLatitudeDeltaSine * halfLatitudeDeltaSine
+                + Trigonometry.cos(latitudeRadians)
+                        * Trigonometry.cos(otherLatitudeRadians)
+                        * halfLongitudeDeltaSine
+                        * halfLongitudeDeltaSine;
+        return 2
+                * EARTH_RADIUS_METERS
+                * Trigonometry.asin(Math.min(1, Math.sqrt(haversine))); // rounding must not yield NaN
     }
 
     static double latitudeDistanceMeters(double latitude, double otherLatitude) {

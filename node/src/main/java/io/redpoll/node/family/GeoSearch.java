@@ -71,12 +71,12 @@ final class GeoSearch {
     private static final int STEPS_PER_POSITION = 10;
 
     private final Call call;
-    private final Form form;
+    private final Form commandForm;
     private final boolean sourceExists;
     private boolean hasCenter;
     private boolean isCenterFromLonLat;
-    private double longitude;
-    private double latitude;
+    private double centerLongitude;
+    private double centerLatitude;
     private boolean hasArea;
     private double metersPerUnit = 1;
     private double widthOrRadius;
@@ -93,28 +93,30 @@ final class GeoSearch {
     private @Nullable Slice destinationKey;
     private boolean storesDistances;
 
-    private GeoSearch(Call call, Form form) {
+    private GeoSearch(Call call, Form commandForm) {
         this.call = call;
-        this.form = form;
-        var set = call.sortedSets();
-        var source = call.at(form.sourceKeyIndex);
-        sourceExists = (form == Form.SEARCH_STORE || form.mayStore()) ? set.openForWrite(source) : set.open(source);
-        if (form == Form.SEARCH_STORE) {
+        this.commandForm = commandForm;
+        var sortedSet = call.sortedSets();
+        var sourceKey = call.at(commandForm.sourceKeyIndex);
+        sourceExists = (commandForm == Form.SEARCH_STORE || commandForm.mayStore())
+                ? sortedSet.openForWrite(sourceKey)
+                : sortedSet.open(sourceKey);
+        if (commandForm == Form.SEARCH_STORE) {
             destinationKey = call.at(1);
         }
     }
 
     /// Finds the keys of a GEORADIUS command that may store: the source, and the key after the last STORE or STOREDIST.
-    static boolean findKeys(Arguments call, Form form, KeyPositions into) {
-        into.add(form.sourceKeyIndex, KeyAccess.READS);
-        int stored = 0;
+    static boolean findKeys(Arguments call, Form form, KeyPositions keyPositions) {
+        keyPositions.add(form.sourceKeyIndex, KeyAccess.READS);
+        int destinationKeyIndex = 0;
         for (int i = form.firstOptionIndex; i + 1 < call.count(); i++) {
             if (call.at(i).is("STORE") || call.at(i).is("STOREDIST")) {
-                stored = ++i;
+                destinationKeyIndex = ++i;
             }
         }
-        if (stored > 0) {
-            into.add(stored, KeyAccess.REPLACES);
+        if (destinationKeyIndex > 0) {
+            keyPositions.add(destinationKeyIndex, KeyAccess.REPLACES);
         }
         return true;
     }
@@ -129,10 +131,10 @@ final class GeoSearch {
     }
 
     private void parseGeoradiusArea() {
-        if (form.isGeosearch()) {
+        if (commandForm.isGeosearch()) {
             return;
         }
-        boolean byMember = form == Form.RADIUS_BY_MEMBER || form == Form.RADIUS_BY_MEMBER_READ_ONLY;
+        boolean byMember = commandForm == Form.RADIUS_BY_MEMBER || commandForm == Form.RADIUS_BY_MEMBER_READ_ONLY;
         if (!byMember) {
             parseCenterCoordinates(2);
             parseRadius(4);
@@ -143,9 +145,9 @@ final class GeoSearch {
     }
 
     private void parseCenterCoordinates(int index) {
-        longitude = Score.parseAt(call, index);
-        latitude = Score.parseAt(call, index + 1);
-        GeoCommands.checkPosition(longitude, latitude);
+        centerLongitude = Score.parseAt(call, index);
+        centerLatitude = Score.parseAt(call, index + 1);
+        GeoCommands.checkPosition(centerLongitude, centerLatitude);
         hasCenter = true;
     }
 
@@ -153,8 +155,8 @@ final class GeoSearch {
         hasCenter = true;
         if (sourceExists) {
             double score = GeoCommands.requireMemberScore(call, member);
-            longitude = GeoHash.decodeLongitude(score);
-            latitude = GeoHash.decodeLatitude(score);
+            centerLongitude = GeoHash.decodeLongitude(score);
+            centerLatitude = GeoHash.decodeLatitude(score);
         }
     }
 
@@ -189,34 +191,34 @@ final class GeoSearch {
 
     /// Reads the corners of a polygon; returns the number of arguments consumed.
     private int parsePolygon(int index) {
-        var number = call.at(index);
-        if (!number.isLong()) {
+        var cornerCountText = call.at(index);
+        if (!cornerCountText.isLong()) {
             throw INVALID_VERTEX_COUNT;
         }
-        long size = number.toLong();
-        if (size < POLYGON_CORNERS_MIN || size > (call.count() - index - 1) / 2) {
+        long cornerCount = cornerCountText.toLong();
+        if (cornerCount < POLYGON_CORNERS_MIN || cornerCount > (call.count() - index - 1) / 2) {
             throw TOO_FEW_VERTICES;
         }
-        if (size > POLYGON_CORNERS_MAX && !call.cannotBeRefused()) {
+        if (cornerCount > POLYGON_CORNERS_MAX && !call.cannotBeRefused()) {
             throw TOO_MANY_VERTICES;
         }
-        var places = new double[(int) (2 * size)];
-        for (int i = 0; i < places.length; i += 2) {
-            places[i] = Score.parseAt(call, index + 1 + i);
-            places[i + 1] = Score.parseAt(call, index + 2 + i);
-            GeoCommands.checkPosition(places[i], places[i + 1]);
+        var coordinates = new double[(int) (2 * cornerCount)];
+        for (int i = 0; i < coordinates.length; i += 2) {
+            coordinates[i] = Score.parseAt(call, index + 1 + i);
+            coordinates[i + 1] = Score.parseAt(call, index + 2 + i);
+            GeoCommands.checkPosition(coordinates[i], coordinates[i + 1]);
         }
-        polygonCorners = places;
-        return 1 + places.length;
+        polygonCorners = coordinates;
+        return 1 + coordinates.length;
     }
 
     private void parseOptions() {
-        for (int i = form.firstOptionIndex; i < call.count(); i++) {
+        for (int i = commandForm.firstOptionIndex; i < call.count(); i++) {
             var options = call.optionsFrom(i);
             options.next();
             i += parseOutputOption(options)
                     ? 0
-                    : form.isGeosearch() ? parseGeosearchOption(options, i) : parseGeoradiusOption(options, i);
+                    : commandForm.isGeosearch() ? parseGeosearchOption(options, i) : parseGeoradiusOption(options, i);
         }
     }
 
@@ -253,27 +255,27 @@ final class GeoSearch {
 
     /// Reads an option of the GEORADIUS commands; returns how many arguments it has.
     private int parseGeoradiusOption(Options options, int index) {
-        int counted = parseCountOption(options);
-        if (counted > 0) {
-            return counted;
+        int consumedValueCount = parseCountOption(options);
+        if (consumedValueCount > 0) {
+            return consumedValueCount;
         }
-        boolean distances = options.is("STOREDIST");
-        if (!form.mayStore() || !options.hasArgumentsLeft(1) || !(distances || options.is("STORE"))) {
+        boolean isStoreDist = options.is("STOREDIST");
+        if (!commandForm.mayStore() || !options.hasArgumentsLeft(1) || !(isStoreDist || options.is("STORE"))) {
             throw SYNTAX;
         }
         destinationKey = call.at(index + 1);
-        storesDistances = distances;
+        storesDistances = isStoreDist;
         return 1;
     }
 
     /// Reads an option of the GEOSEARCH commands; returns how many arguments it has.
     private int parseGeosearchOption(Options options, int index) {
-        int counted = parseCountOption(options);
-        if (counted > 0) {
-            return counted;
+        int consumedValueCount = parseCountOption(options);
+        if (consumedValueCount > 0) {
+            return consumedValueCount;
         }
         boolean isPolygon = polygonCorners != null;
-        if (options.is("STOREDIST") && form == Form.SEARCH_STORE) {
+        if (options.is("STOREDIST") && commandForm == Form.SEARCH_STORE) {
             storesDistances = true;
             return 0;
         } else if (options.is("FROMMEMBER")
@@ -304,9 +306,9 @@ final class GeoSearch {
     private void checkOptionCombination() {
         if (destinationKey != null && (withDistance || withHash || withCoordinates)) {
             throw CommandException.storeConflictsWithOptions(
-                    form == Form.SEARCH_STORE ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
+                    commandForm == Form.SEARCH_STORE ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
         }
-        if (form.isGeosearch() && polygonCorners == null) {
+        if (commandForm.isGeosearch() && polygonCorners == null) {
             if (!hasCenter) {
                 throw CommandException.exactlyOneOptionRequired(
                         "FROMMEMBER or FROMLONLAT", call.at(0).toString());
@@ -326,8 +328,8 @@ final class GeoSearch {
             return GeoShape.Polygon.of(polygonCorners);
         }
         return isBox
-                ? new GeoShape.Box(longitude, latitude, widthOrRadius, height, metersPerUnit)
-                : new GeoShape.Circle(longitude, latitude, widthOrRadius, metersPerUnit);
+                ? new GeoShape.Box(centerLongitude, centerLatitude, widthOrRadius, height, metersPerUnit)
+                : new GeoShape.Circle(centerLongitude, centerLatitude, widthOrRadius, metersPerUnit);
     }
 
     /// Searches, then replies or stores.
@@ -346,23 +348,24 @@ final class GeoSearch {
     }
 
     private void replyUnsorted() {
-        int mark = call.reply().size();
-        long[] shown = {0};
+        int replyStartIndex = call.reply().size();
+        long[] repliedCount = {0};
         forEachMatch((member, score, distance) -> {
             replyMatch(member, score, distance);
-            return ++shown[0] != resultCountMax;
+            return ++repliedCount[0] != resultCountMax;
         });
-        call.reply().insertArrayHeader(mark, (int) shown[0]);
+        call.reply().insertArrayHeader(replyStartIndex, (int) repliedCount[0]);
     }
 
     private void replySortedByDistance() {
-        var set = call.sortedSets();
-        try (var found = collectSortedByDistance()) {
-            long wanted = resultCountMax == 0 ? found.count() : Math.min(resultCountMax, found.count());
-            call.reply().array((int) wanted);
-            for (long left = wanted; left > 0 && found.next(); left--) {
-                double score = withHash || withCoordinates ? set.score(found.member()) : 0;
-                replyMatch(found.member(), score, Math.abs(found.score()));
+        var sortedSet = call.sortedSets();
+        try (var sortedMatches = collectSortedByDistance()) {
+            long replyCount =
+                    resultCountMax == 0 ? sortedMatches.count() : Math.min(resultCountMax, sortedMatches.count());
+            call.reply().array((int) replyCount);
+            for (long remainingCount = replyCount; remainingCount > 0 && sortedMatches.next(); remainingCount--) {
+                double score = withHash || withCoordinates ? sortedSet.score(sortedMatches.member()) : 0;
+                replyMatch(sortedMatches.member(), score, Math.abs(sortedMatches.score()));
             }
         }
     }
@@ -370,28 +373,28 @@ final class GeoSearch {
     /// The results in the wanted order: all of them, or with ANY the first `resultCountMax`. Their scores are
     /// distances, negative if the farthest comes first.
     private ScoredResult collectSortedByDistance() {
-        var found = call.sortedSets().beginResult();
-        long[] left = {stopsAtCount ? resultCountMax : Long.MAX_VALUE};
+        var matches = call.sortedSets().beginResult();
+        long[] remainingCount = {stopsAtCount ? resultCountMax : Long.MAX_VALUE};
         try {
             forEachMatch((member, score, distance) -> {
-                found.put(member, isDescending ? -distance : distance);
-                return --left[0] > 0;
+                matches.put(member, isDescending ? -distance : distance);
+                return --remainingCount[0] > 0;
             });
-            found.sort();
+            matches.sort();
         } catch (RuntimeException e) {
-            found.close();
+            matches.close();
             throw e;
         }
-        return found;
+        return matches;
     }
 
     private void forEachMatch(Places visitor) {
         var shape = shape();
         var cover = GeoCover.of(shape);
-        long seen = 0;
+        long checkedCount = 0;
         for (long cell : cover.cells()) {
-            seen = forEachMatchInCell(cell, cover.step(), shape, visitor, seen);
-            if (seen < 0) {
+            checkedCount = forEachMatchInCell(cell, cover.precisionBits(), shape, visitor, checkedCount);
+            if (checkedCount < 0) {
                 return;
             }
         }
@@ -399,22 +402,25 @@ final class GeoSearch {
 
     /// @param checkedCount the number of positions checked before this call
     /// @return the number of positions checked so far; −1 to end the search
-    private long forEachMatchInCell(long cell, int step, GeoShape shape, Places visitor, long checkedCount) {
-        SortedSets set = call.sortedSets();
-        long end = GeoHash.lowestScoreInCell(cell + 1, step);
-        set.beginIteration(set.countScoresBelow((double) GeoHash.lowestScoreInCell(cell, step), false), false);
-        while (set.next()) {
-            double score = set.score();
-            if (score >= end) {
+    private long forEachMatchInCell(long cell, int precisionBits, GeoShape shape, Places visitor, long checkedCount) {
+        SortedSets sortedSet = call.sortedSets();
+        long cellEndScore = GeoHash.lowestScoreInCell(cell + 1, precisionBits);
+        sortedSet.beginIteration(
+                sortedSet.countScoresBelow((double) GeoHash.lowestScoreInCell(cell, precisionBits), false), false);
+        while (sortedSet.next()) {
+            double score = sortedSet.score();
+            if (score >= cellEndScore) {
                 return checkedCount;
             }
             checkedCount++;
             call.expectWork(STEPS_PER_POSITION * checkedCount);
-            double east = GeoHash.decodeLongitude(score);
-            double north = GeoHash.decodeLatitude(score);
-            if (shape.contains(east, north)
+            double memberLongitude = GeoHash.decodeLongitude(score);
+            double memberLatitude = GeoHash.decodeLatitude(score);
+            if (shape.contains(memberLongitude, memberLatitude)
                     && !visitor.onMatch(
-                            set.member(), score, shape.metersFromCenter(east, north) / shape.metersPerUnit())) {
+                            sortedSet.member(),
+                            score,
+                            shape.metersFromCenter(memberLongitude, memberLatitude) / shape.metersPerUnit())) {
                 return -1;
             }
         }
@@ -423,9 +429,9 @@ final class GeoSearch {
 
     private void replyMatch(Slice member, double score, double distance) {
         var reply = call.reply();
-        int parts = 1 + (withDistance ? 1 : 0) + (withHash ? 1 : 0) + (withCoordinates ? 1 : 0);
-        if (parts > 1) {
-            reply.array(parts);
+        int replyPartCount = 1 + (withDistance ? 1 : 0) + (withHash ? 1 : 0) + (withCoordinates ? 1 : 0);
+        if (replyPartCount > 1) {
+            reply.array(replyPartCount);
         }
         reply.bulk(member);
         if (withDistance) {
@@ -442,21 +448,22 @@ final class GeoSearch {
     /// @param onlyNearest whether only the `resultCountMax` nearest results are stored, or with DESC the
     ///     farthest
     private void storeMatches(Slice key, boolean onlyNearest, Event event) {
-        double last = Double.POSITIVE_INFINITY;
-        long[] left = {resultCountMax == 0 ? Long.MAX_VALUE : resultCountMax, Long.MAX_VALUE};
+        double farthestDistance = Double.POSITIVE_INFINITY;
+        long[] remainingTotalAndTies = {resultCountMax == 0 ? Long.MAX_VALUE : resultCountMax, Long.MAX_VALUE};
         if (sourceExists && onlyNearest) {
-            last = cutoffDistance(left);
+            farthestDistance = cutoffDistance(remainingTotalAndTies);
         }
-        double limit = last;
+        double distanceLimit = farthestDistance;
         try (var result = call.sortedSets().beginResult()) {
             if (sourceExists) {
                 forEachMatch((member, score, distance) -> {
-                    double order = isDescending ? -distance : distance;
-                    if (order < limit || (order == limit && left[1]-- > 0)) {
+                    double signedDistance = isDescending ? -distance : distance;
+                    if (signedDistance < distanceLimit
+                            || (signedDistance == distanceLimit && remainingTotalAndTies[1]-- > 0)) {
                         result.put(member, storesDistances ? distance : score);
-                        left[0]--;
+                        remainingTotalAndTies[0]--;
                     }
-                    return left[0] > 0;
+                    return remainingTotalAndTies[0] > 0;
                 });
             }
             result.sort();
@@ -469,29 +476,30 @@ final class GeoSearch {
 
     /// The distance of the last of the first `resultCountMax` results in sort order; negated with DESC.
     ///
-    /// @param left an output parameter: `left[1]` is set to how many of these results have exactly this distance
-    private double cutoffDistance(long[] left) {
-        double last = Double.POSITIVE_INFINITY;
-        try (var found = collectSortedByDistance()) {
-            for (long i = 0; i < resultCountMax && found.next(); i++) {
-                left[1] = found.score() == last ? left[1] + 1 : 1;
-                last = found.score();
+    /// @param remainingTotalAndTies an output parameter: `left[1]` is set to how many of these results have
+    ///     exactly this distance
+    private double cutoffDistance(long[] remainingTotalAndTies) {
+        double farthestDistance = Double.POSITIVE_INFINITY;
+        try (var sortedMatches = collectSortedByDistance()) {
+            for (long i = 0; i < resultCountMax && sortedMatches.next(); i++) {
+                remainingTotalAndTies[1] = sortedMatches.score() == farthestDistance ? remainingTotalAndTies[1] + 1 : 1;
+                farthestDistance = sortedMatches.score();
             }
         }
-        return last;
+        return farthestDistance;
     }
 
     /// Journals the stored result instead of the search, because another machine may compute slightly different
     /// distances.
-    private void journalStoredResult(Slice key, ScoredResult found) {
-        var removal = call.journalAs(2);
-        removal.bulk(JournalKeywords.DEL);
-        removal.bulk(key);
-        var journalled = new JournalledElements(call, JournalKeywords.ZADD, key, found.count(), 2);
-        while (found.next()) {
-            var record = journalled.beginElement(found.member());
-            record.real(found.score());
-            record.bulk(found.member());
+    private void journalStoredResult(Slice key, ScoredResult matches) {
+        var delRecord = call.journalAs(2);
+        delRecord.bulk(JournalKeywords.DEL);
+        delRecord.bulk(key);
+        var zaddRecords = new JournalledElements(call, JournalKeywords.ZADD, key, matches.count(), 2);
+        while (matches.next()) {
+            var journalRecord = zaddRecords.beginElement(matches.member());
+            journalRecord.real(matches.score());
+            journalRecord.bulk(matches.member());
         }
     }
 }

@@ -23,11 +23,18 @@ sealed interface GeoShape {
         return GeoHash.distanceMeters(longitude(), latitude(), otherLongitude, otherLatitude);
     }
 
-    private static double[] boundsAround(double longitude, double latitude, double halfWidth, double halfHeight) {
-        double up = GeoHash.toLatitudeDegrees(halfHeight);
+    private static double[] boundsAround(
+            double longitude, double latitude, double halfWidthMeters, double halfHeightMeters) {
+        double halfHeightDegrees = GeoHash.toLatitudeDegrees(halfHeightMeters);
         // A distance spans more degrees of longitude nearer to a pole, so use the edge that is nearer to a pole.
-        double side = GeoHash.toLongitudeDegrees(halfWidth, latitude < 0 ? latitude - up : latitude + up);
-        return new double[] {longitude - side, latitude - up, longitude + side, latitude + up};
+        double halfWidthDegrees = GeoHash.toLongitudeDegrees(
+                halfWidthMeters, latitude < 0 ? latitude - halfHeightDegrees : latitude + halfHeightDegrees);
+        return new double[] {
+            longitude - halfWidthDegrees,
+            latitude - halfHeightDegrees,
+            longitude + halfWidthDegrees,
+            latitude + halfHeightDegrees
+        };
     }
 
     /// All positions within a distance of the center.
@@ -82,12 +89,12 @@ sealed interface GeoShape {
         private final double latitude;
 
         /// Longitude and latitude of each corner.
-        private final double[] corners;
+        private final double[] cornerCoordinates;
 
-        private Polygon(double longitude, double latitude, double[] corners) {
+        private Polygon(double longitude, double latitude, double[] cornerCoordinates) {
             this.longitude = longitude;
             this.latitude = latitude;
-            this.corners = corners;
+            this.cornerCoordinates = cornerCoordinates;
         }
 
         @Override
@@ -125,37 +132,41 @@ sealed interface GeoShape {
         /// A position is inside if a ray from it to the east crosses the border an odd number of times.
         @Override
         public boolean contains(double otherLongitude, double otherLatitude) {
-            boolean inside = false;
-            int last = corners.length - 2;
-            for (int i = 0; i < corners.length; last = i, i += 2) {
-                double fromLatitude = corners[i + 1];
-                double toLatitude = corners[last + 1];
+            boolean isInside = false;
+            int previousIndex = cornerCoordinates.length - 2;
+            for (int i = 0; i < cornerCoordinates.length; previousIndex = i, i += 2) {
+                double fromLatitude = cornerCoordinates[i + 1];
+                double toLatitude = cornerCoordinates[previousIndex + 1];
                 if (fromLatitude > otherLatitude != toLatitude > otherLatitude) {
-                    double part = (otherLatitude - fromLatitude) / (toLatitude - fromLatitude);
-                    inside ^= otherLongitude < corners[i] + part * (corners[last] - corners[i]);
+                    double edgeFraction = (otherLatitude - fromLatitude) / (toLatitude - fromLatitude);
+                    isInside ^= otherLongitude
+                            < cornerCoordinates[i]
+                                    + edgeFraction * (cornerCoordinates[previousIndex] - cornerCoordinates[i]);
                 }
             }
-            return inside;
+            return isInside;
         }
 
         @Override
         public double enclosingRadiusMeters() {
             var bounds = bounds();
-            double reach = 0;
+            double radiusMeters = 0;
             for (int i = 0; i < 4; i++) {
-                reach = Math.max(reach, metersFromCenter(bounds[i & 2], bounds[1 + ((i & 1) << 1)]));
+                radiusMeters = Math.max(radiusMeters, metersFromCenter(bounds[i & 2], bounds[1 + ((i & 1) << 1)]));
             }
-            return reach;
+            return radiusMeters;
         }
 
         @Override
         public double[] bounds() {
-            var bounds = new double[] {corners[0], corners[1], corners[0], corners[1]};
-            for (int i = 0; i < corners.length; i += 2) {
-                bounds[0] = Math.min(bounds[0], corners[i]);
-                bounds[1] = Math.min(bounds[1], corners[i + 1]);
-                bounds[2] = Math.max(bounds[2], corners[i]);
-                bounds[3] = Math.max(bounds[3], corners[i + 1]);
+            var bounds =
+                    new double[] {cornerCoordinates[0], cornerCoordinates[1], cornerCoordinates[0], cornerCoordinates[1]
+                    };
+            for (int i = 0; i < cornerCoordinates.length; i += 2) {
+                bounds[0] = Math.min(bounds[0], cornerCoordinates[i]);
+                bounds[1] = Math.min(bounds[1], cornerCoordinates[i + 1]);
+                bounds[2] = Math.max(bounds[2], cornerCoordinates[i]);
+                bounds[3] = Math.max(bounds[3], cornerCoordinates[i + 1]);
             }
             return bounds;
         }

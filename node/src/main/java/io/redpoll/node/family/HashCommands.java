@@ -42,14 +42,14 @@ public final class HashCommands implements Family {
         }
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int created = 0;
+        int createdCount = 0;
         for (int i = 2; i < call.count(); i += 2) {
             if (hash.put(call.at(i), call.at(i + 1))) {
-                created++;
+                createdCount++;
             }
         }
         hash.finishChanges(Event.HSET);
-        return created;
+        return createdCount;
     }
 
     final Command hmset = writes("hmset key <field value> [field value ...]", GROWS, FAST)
@@ -89,16 +89,16 @@ public final class HashCommands implements Family {
 
     /// Replies with the sum; a missing field is 0.
     void hincrby(Call call) {
-        long by = call.longAt(3);
+        long increment = call.longAt(3);
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        var before = hash.get(call.at(2));
-        if (before != null && !before.isLong()) {
+        var oldValue = hash.get(call.at(2));
+        if (oldValue != null && !oldValue.isLong()) {
             throw CommandException.HASH_VALUE_NOT_AN_INTEGER;
         }
-        long number = before == null ? 0 : before.toLong();
-        long sum = number + by;
-        if (((number ^ sum) & (by ^ sum)) < 0) {
+        long oldNumber = oldValue == null ? 0 : oldValue.toLong();
+        long sum = oldNumber + increment;
+        if (((oldNumber ^ sum) & (increment ^ sum)) < 0) {
             throw CommandException.INCREMENT_OVERFLOW;
         }
         hash.putKeepingExpiry(call.at(2), call.scratch(Long.toString(sum)));
@@ -117,25 +117,25 @@ public final class HashCommands implements Family {
         if (Decimal.isInfinite(Decimal.text(call.at(3)))) {
             throw CommandException.VALUE_NAN_OR_INFINITY;
         }
-        var by = Decimal.parse(Decimal.text(call.at(3)));
+        var increment = Decimal.parse(Decimal.text(call.at(3)));
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        var before = hash.get(call.at(2));
-        var sum = Decimal.sum(before == null ? BigDecimal.ZERO : parseStoredDecimal(before), by);
-        var text = call.scratch(sum);
-        boolean expires = hash.expiresAt(call.at(2)) >= 0;
-        hash.putKeepingExpiry(call.at(2), text);
+        var oldValue = hash.get(call.at(2));
+        var sum = Decimal.sum(oldValue == null ? BigDecimal.ZERO : parseStoredDecimal(oldValue), increment);
+        var sumText = call.scratch(sum);
+        boolean hasExpiry = hash.expiresAt(call.at(2)) >= 0;
+        hash.putKeepingExpiry(call.at(2), sumText);
         hash.finishChanges(Event.HINCRBYFLOAT);
-        call.journalAs(expires ? 7 : 4).bulk(expires ? JournalKeywords.HSETEX : JournalKeywords.HSET);
+        call.journalAs(hasExpiry ? 7 : 4).bulk(hasExpiry ? JournalKeywords.HSETEX : JournalKeywords.HSET);
         call.journalRecord().bulk(call.at(1));
-        if (expires) {
+        if (hasExpiry) {
             call.journalRecord().bulk(JournalKeywords.KEEPTTL);
             call.journalRecord().bulk(JournalKeywords.FIELDS);
             call.journalRecord().bulk(1);
         }
         call.journalRecord().bulk(call.at(2));
-        call.journalRecord().bulk(text);
-        call.reply().bulk(text);
+        call.journalRecord().bulk(sumText);
+        call.reply().bulk(sumText);
     }
 
     private static BigDecimal parseStoredDecimal(Slice value) {
@@ -173,12 +173,12 @@ public final class HashCommands implements Family {
     /// Announces the size of a reply with the values of the fields, which are the arguments from `firstFieldIndex`
     /// on. Called before the command changes the hash, because a reply that is too large is refused.
     static void expectValuesReplySize(Call call, Hashes hash, int firstFieldIndex) {
-        long bytes = 0;
+        long valueBytes = 0;
         for (int i = firstFieldIndex; i < call.count(); i++) {
             var value = hash.get(call.at(i));
-            bytes += value == null ? 0 : value.length();
+            valueBytes += value == null ? 0 : value.length();
         }
-        call.expectReplySize(bytes, call.count() - firstFieldIndex);
+        call.expectReplySize(valueBytes, call.count() - firstFieldIndex);
     }
 
     final Command hgetall = reads("hgetall key")
@@ -309,28 +309,28 @@ public final class HashCommands implements Family {
             call.reply().array(0);
             return;
         }
-        Hashes.FieldVisitor shown = withValues
+        Hashes.FieldVisitor replyWriter = withValues
                 ? pairReplyWriter(call)
                 : (field, value) -> call.reply().bulk(field);
         if (count < 0) {
-            int repeated = RandomCount.countWithRepeats(call, count);
-            beginFieldsReply(call, repeated, withValues);
-            for (int i = 0; i < repeated; i++) {
-                hash.visitRandomField(shown);
+            int drawCount = RandomCount.countWithRepeats(call, count);
+            beginFieldsReply(call, drawCount, withValues);
+            for (int i = 0; i < drawCount; i++) {
+                hash.visitRandomField(replyWriter);
             }
             return;
         }
-        replyDistinctFields(call, count, withValues, shown);
+        replyDistinctFields(call, count, withValues, replyWriter);
     }
 
     private static void replyDistinctFields(
             Call call, long count, boolean withValues, Hashes.FieldVisitor replyWriter) {
         var hash = call.hashes();
         if (RandomCount.shouldDrawOneByOne(call, count, hash.count())) {
-            int mark = call.reply().size();
+            int replyStartIndex = call.reply().size();
             beginFieldsReply(call, (int) count, withValues);
-            try (var drawn = call.setBuilder().startEmpty()) {
-                var draws = new DistinctDraws(drawn, count);
+            try (var drawnFields = call.setBuilder().startEmpty()) {
+                var draws = new DistinctDraws(drawnFields, count);
                 while (draws.shouldDrawAgain()) {
                     hash.visitRandomField((field, value) -> {
                         if (draws.add(field)) {
@@ -342,15 +342,15 @@ public final class HashCommands implements Family {
                     return;
                 }
             }
-            call.reply().truncate(mark);
+            call.reply().truncate(replyStartIndex);
             call.expectWork(hash.count());
         }
-        var chosen = RandomChoice.chooseIndexes(call, hash.count(), count);
-        beginFieldsReply(call, chosen.count(), withValues);
-        var all = hash.elements();
-        for (int i = 0; all.next(); i++) {
-            if (chosen.isChosen(i)) {
-                replyWriter.visit(all.elementName(), all.fieldValue());
+        var choice = RandomChoice.chooseIndexes(call, hash.count(), count);
+        beginFieldsReply(call, choice.chosenCount(), withValues);
+        var fields = hash.elements();
+        for (int i = 0; fields.next(); i++) {
+            if (choice.isChosen(i)) {
+                replyWriter.visit(fields.elementName(), fields.fieldValue());
             }
         }
     }
@@ -386,13 +386,14 @@ public final class HashCommands implements Family {
             return;
         }
         boolean[] withoutValues = {false};
-        var options = ScanOptions.parse(call, 2, other -> {
-            withoutValues[0] |= other.is("NOVALUES");
-            return other.is("NOVALUES");
+        var options = ScanOptions.parse(call, 2, option -> {
+            withoutValues[0] |= option.is("NOVALUES");
+            return option.is("NOVALUES");
         });
-        var fields = new ElementsReply(call, options);
-        Hashes.FieldVisitor shown = withoutValues[0] ? (field, value) -> fields.add(field) : fields::add;
-        fields.finishWithCursor(hash.scan(options.cursor(), options.count(), shown));
+        var scanReply = new ElementsReply(call, options);
+        Hashes.FieldVisitor replyWriter =
+                withoutValues[0] ? (field, value) -> scanReply.addIfMatches(field) : scanReply::addIfMatches;
+        scanReply.finishWithCursor(hash.scan(options.cursor(), options.count(), replyWriter));
     }
 
     final Command hlen = reads("hlen key", FAST)
@@ -418,14 +419,14 @@ public final class HashCommands implements Family {
     void hdel(Call call) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int deleted = 0;
+        int deletedCount = 0;
         for (int i = 2; i < call.count(); i++) {
             if (hash.remove(call.at(i))) {
-                deleted++;
+                deletedCount++;
             }
         }
         hash.finishChanges(Event.HDEL);
-        call.reply().integer(deleted);
+        call.reply().integer(deletedCount);
     }
 
     final Command hgetdel = writes("hgetdel key FIELDS numfields:integer field [field ...]", FAST)
@@ -438,10 +439,10 @@ public final class HashCommands implements Family {
     void hgetdel(Call call) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int first = HashExpiryCommands.parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        expectValuesReplySize(call, hash, first);
-        call.reply().array(call.count() - first);
-        for (int i = first; i < call.count(); i++) {
+        int firstFieldIndex = HashExpiryCommands.parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        expectValuesReplySize(call, hash, firstFieldIndex);
+        call.reply().array(call.count() - firstFieldIndex);
+        for (int i = firstFieldIndex; i < call.count(); i++) {
             replyValue(call, hash, call.at(i));
             hash.remove(call.at(i));
         }

@@ -87,31 +87,32 @@ public final class HashExpiryCommands implements Family {
     private static void setFieldExpiries(Call call, ExpiryForm form) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        long at = toFieldExpiryMs(call, call.longAt(2), form);
-        int fieldsIndex = indexAfterConditions(call);
-        int first = parseFirstFieldIndex(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
-        reserveMemoryForValueCopies(call, first, at);
-        var changed = new Changed(call, first);
-        call.reply().array(call.count() - first);
-        for (int i = first; i < call.count(); i++) {
-            long current = hash.expiresAt(call.at(i));
-            if (current == REPLY_NO_FIELD) {
+        long expiresAtMs = toFieldExpiryMs(call, call.longAt(2), form);
+        int fieldsKeywordIndex = indexAfterConditions(call);
+        int firstFieldIndex =
+                parseFirstFieldIndex(call, fieldsKeywordIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
+        reserveMemoryForValueCopies(call, firstFieldIndex, expiresAtMs);
+        var changedFields = new Changed(call, firstFieldIndex);
+        call.reply().array(call.count() - firstFieldIndex);
+        for (int i = firstFieldIndex; i < call.count(); i++) {
+            long currentExpiryMs = hash.expiresAt(call.at(i));
+            if (currentExpiryMs == REPLY_NO_FIELD) {
                 call.reply().integer(REPLY_NO_FIELD);
-            } else if (!allConditionsHold(call, fieldsIndex, current, at)) {
+            } else if (!allConditionsHold(call, fieldsKeywordIndex, currentExpiryMs, expiresAtMs)) {
                 call.reply().integer(0);
             } else {
-                changed.add(i);
-                call.reply().integer(expireOrDeleteField(call, hash, call.at(i), at) ? 1 : REPLY_DELETED);
+                changedFields.add(i);
+                call.reply().integer(expireOrDeleteField(call, hash, call.at(i), expiresAtMs) ? 1 : REPLY_DELETED);
             }
         }
-        changed.journalAndNotifyExpiry(hash, at);
+        changedFields.journalAndNotifyExpiry(hash, expiresAtMs);
     }
 
     /// The index after the conditions. A client may give one, but a Valkey master passes on several, such as XX GT.
     private static int indexAfterConditions(Call call) {
-        int end = Math.min(call.count(), FIRST_CONDITION_INDEX + (call.cannotBeRefused() ? CONDITIONS_MAX : 1));
+        int endIndex = Math.min(call.count(), FIRST_CONDITION_INDEX + (call.cannotBeRefused() ? CONDITIONS_MAX : 1));
         int index = FIRST_CONDITION_INDEX;
-        while (index < end && isCondition(call.at(index))) {
+        while (index < endIndex && isCondition(call.at(index))) {
             index++;
         }
         return index;
@@ -121,8 +122,9 @@ public final class HashExpiryCommands implements Family {
         return word.is("NX") || word.is("XX") || word.is("GT") || word.is("LT");
     }
 
-    private static boolean allConditionsHold(Call call, int fieldsIndex, long currentExpiryMs, long newExpiryMs) {
-        for (int i = FIRST_CONDITION_INDEX; i < fieldsIndex; i++) {
+    private static boolean allConditionsHold(
+            Call call, int fieldsKeywordIndex, long currentExpiryMs, long newExpiryMs) {
+        for (int i = FIRST_CONDITION_INDEX; i < fieldsKeywordIndex; i++) {
             if (!conditionHolds(call.at(i), currentExpiryMs, newExpiryMs)) {
                 return false;
             }
@@ -132,37 +134,37 @@ public final class HashExpiryCommands implements Family {
 
     /// Reserves memory for the fields from `firstFieldIndex` on: a value is copied when it gets or loses its
     /// expiry time.
-    private static void reserveMemoryForValueCopies(Call call, int firstFieldIndex, long atMs) {
+    private static void reserveMemoryForValueCopies(Call call, int firstFieldIndex, long expiresAtMs) {
         var hash = call.hashes();
-        long bytes = 0;
+        long copiedBytes = 0;
         for (int i = firstFieldIndex; i < call.count(); i++) {
-            boolean isCopied = (hash.expiresAt(call.at(i)) == Strings.NO_EXPIRY) != (atMs == Strings.NO_EXPIRY);
+            boolean isCopied = (hash.expiresAt(call.at(i)) == Strings.NO_EXPIRY) != (expiresAtMs == Strings.NO_EXPIRY);
             var value = isCopied ? hash.get(call.at(i)) : null;
-            bytes += value == null ? 0 : value.length();
+            copiedBytes += value == null ? 0 : value.length();
         }
-        call.memory().reserveOffHeap(bytes);
+        call.memory().reserveOffHeap(copiedBytes);
     }
 
     /// @param currentExpiryMs the field's current expiry time; [Strings#NO_EXPIRY] counts as later than any time
     private static boolean conditionHolds(Slice condition, long currentExpiryMs, long newExpiryMs) {
-        boolean expires = currentExpiryMs != Strings.NO_EXPIRY;
+        boolean hasExpiry = currentExpiryMs != Strings.NO_EXPIRY;
         if (condition.is("NX")) {
-            return !expires;
+            return !hasExpiry;
         }
         if (condition.is("LT")) {
-            return !expires || newExpiryMs < currentExpiryMs;
+            return !hasExpiry || newExpiryMs < currentExpiryMs;
         }
-        return expires && (condition.is("XX") || newExpiryMs > currentExpiryMs);
+        return hasExpiry && (condition.is("XX") || newExpiryMs > currentExpiryMs);
     }
 
     /// Sets the expiry time of an existing field, or deletes the field if the time is in the past. Returns whether the
     /// field now expires.
-    static boolean expireOrDeleteField(Call call, Hashes hash, Slice field, long atMs) {
-        if (atMs <= call.nowMs()) {
+    static boolean expireOrDeleteField(Call call, Hashes hash, Slice field, long expiresAtMs) {
+        if (expiresAtMs <= call.nowMs()) {
             hash.remove(field);
             return false;
         }
-        hash.expireAt(field, atMs);
+        hash.expireAt(field, expiresAtMs);
         return true;
     }
 
@@ -208,14 +210,14 @@ public final class HashExpiryCommands implements Family {
         replyExpiryTimes(call, 0, 1);
     }
 
-    private static void replyExpiryTimes(Call call, long sinceMs, int unitMs) {
+    private static void replyExpiryTimes(Call call, long originMs, int unitMs) {
         var hash = call.hashes();
         hash.open(call.at(1));
-        int first = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        call.reply().array(call.count() - first);
-        for (int i = first; i < call.count(); i++) {
-            long at = hash.expiresAt(call.at(i));
-            call.reply().integer(at < 0 ? at : (at - sinceMs + unitMs - 1) / unitMs);
+        int firstFieldIndex = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        call.reply().array(call.count() - firstFieldIndex);
+        for (int i = firstFieldIndex; i < call.count(); i++) {
+            long expiresAtMs = hash.expiresAt(call.at(i));
+            call.reply().integer(expiresAtMs < 0 ? expiresAtMs : (expiresAtMs - originMs + unitMs - 1) / unitMs);
         }
     }
 
@@ -228,12 +230,12 @@ public final class HashExpiryCommands implements Family {
     void hpersist(Call call) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int first = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        reserveMemoryForValueCopies(call, first, Strings.NO_EXPIRY);
-        call.reply().array(call.count() - first);
-        for (int i = first; i < call.count(); i++) {
-            long current = hash.expiresAt(call.at(i));
-            call.reply().integer(hash.persist(call.at(i)) ? 1 : current);
+        int firstFieldIndex = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        reserveMemoryForValueCopies(call, firstFieldIndex, Strings.NO_EXPIRY);
+        call.reply().array(call.count() - firstFieldIndex);
+        for (int i = firstFieldIndex; i < call.count(); i++) {
+            long currentExpiryMs = hash.expiresAt(call.at(i));
+            call.reply().integer(hash.persist(call.at(i)) ? 1 : currentExpiryMs);
         }
         hash.finishChanges(Event.HPERSIST);
     }
@@ -251,32 +253,33 @@ public final class HashExpiryCommands implements Family {
         hash.openForWrite(call.at(1));
         var option = call.optionsFrom(2);
         option.next();
-        boolean persists = option.is("PERSIST");
-        boolean expires = ExpiryParser.isExpiryOption(option);
-        long at = expires ? parseExpiryMs(call, option) : Strings.NO_EXPIRY;
-        int first = parseFirstFieldIndex(call, persists ? 3 : expires ? 4 : 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        if (expires) {
+        boolean isPersist = option.is("PERSIST");
+        boolean hasExpiry = ExpiryParser.isExpiryOption(option);
+        long expiresAtMs = hasExpiry ? parseExpiryMs(call, option) : Strings.NO_EXPIRY;
+        int firstFieldIndex =
+                parseFirstFieldIndex(call, isPersist ? 3 : hasExpiry ? 4 : 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        if (hasExpiry) {
             call.requireMemory(0);
         }
-        HashCommands.expectValuesReplySize(call, hash, first);
-        if (expires || persists) {
-            reserveMemoryForValueCopies(call, first, at);
+        HashCommands.expectValuesReplySize(call, hash, firstFieldIndex);
+        if (hasExpiry || isPersist) {
+            reserveMemoryForValueCopies(call, firstFieldIndex, expiresAtMs);
         }
-        var changed = new Changed(call, first);
-        call.reply().array(call.count() - first);
-        for (int i = first; i < call.count(); i++) {
+        var changedFields = new Changed(call, firstFieldIndex);
+        call.reply().array(call.count() - firstFieldIndex);
+        for (int i = firstFieldIndex; i < call.count(); i++) {
             HashCommands.replyValue(call, hash, call.at(i));
-            if (persists && hash.persist(call.at(i))) {
-                changed.add(i);
-            } else if (expires && hash.has(call.at(i))) {
-                expireOrDeleteField(call, hash, call.at(i), at);
-                changed.add(i);
+            if (isPersist && hash.persist(call.at(i))) {
+                changedFields.add(i);
+            } else if (hasExpiry && hash.has(call.at(i))) {
+                expireOrDeleteField(call, hash, call.at(i), expiresAtMs);
+                changedFields.add(i);
             }
         }
-        if (expires) {
-            changed.journalAndNotifyExpiry(hash, at);
+        if (hasExpiry) {
+            changedFields.journalAndNotifyExpiry(hash, expiresAtMs);
         } else {
-            changed.journalAndNotify(hash, JournalKeywords.HPERSIST, Event.HPERSIST);
+            changedFields.journalAndNotify(hash, JournalKeywords.HPERSIST, Event.HPERSIST);
         }
     }
 
@@ -293,14 +296,14 @@ public final class HashExpiryCommands implements Family {
     /// needs that no field exists, FXX that all do. Journalled without the condition, and with PXAT in place of EX,
     /// PX and EXAT.
     void hsetex(Call call) {
-        var setting = new HsetexArguments(call);
+        var arguments = new HsetexArguments(call);
         var hash = call.hashes();
-        boolean exists = hash.openForWrite(call.at(1));
-        boolean holds = setting.conditionHolds(hash, exists);
-        if (holds) {
-            setting.setFields(hash);
+        boolean keyExists = hash.openForWrite(call.at(1));
+        boolean conditionHolds = arguments.conditionHolds(hash, keyExists);
+        if (conditionHolds) {
+            arguments.setFields(hash);
         }
-        call.reply().integer(holds ? 1 : 0);
+        call.reply().integer(conditionHolds ? 1 : 0);
     }
 
     /// The index of the first field: after FIELDS, which is at `index`, and the number of fields.
@@ -313,11 +316,11 @@ public final class HashExpiryCommands implements Family {
         if (index + 1 == call.count()) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
-        var count = call.at(index + 1);
-        if (!count.isLong() || count.toLong() < 1) {
+        var numfields = call.at(index + 1);
+        if (!numfields.isLong() || numfields.toLong() < 1) {
             throw errorIfNotPositive;
         }
-        if (count.toLong() != call.count() - index - 2) {
+        if (numfields.toLong() != call.count() - index - 2) {
             throw CommandException.NUMFIELDS_MISMATCH;
         }
         return index + 2;
@@ -333,22 +336,22 @@ public final class HashExpiryCommands implements Family {
     }
 
     /// Milliseconds since 1970.
-    private static long toFieldExpiryMs(Call call, long amount, ExpiryForm form) {
-        if (amount < 0) {
+    private static long toFieldExpiryMs(Call call, long timeValue, ExpiryForm form) {
+        if (timeValue < 0) {
             throw CommandException.NEGATIVE_EXPIRE;
         }
-        long at = ExpiryParser.toUnixMs(call, amount, form);
-        if (at > Hashes.FIELD_EXPIRY_MS_MAX && !call.cannotBeRefused()) {
+        long expiresAtMs = ExpiryParser.toUnixMs(call, timeValue, form);
+        if (expiresAtMs > Hashes.FIELD_EXPIRY_MS_MAX && !call.cannotBeRefused()) {
             throw CommandException.invalidExpireTime(call.command().name);
         }
-        return Math.min(at, Hashes.FIELD_EXPIRY_MS_MAX); // Valkey allows later times than Redis
+        return Math.min(expiresAtMs, Hashes.FIELD_EXPIRY_MS_MAX); // Valkey allows later times than Redis
     }
 
     /// The fields that a call changed, as they are journalled.
     private static final class Changed {
         private final Call call;
         private final int[] argumentIndexes;
-        private int count;
+        private int changedCount;
 
         Changed(Call call, int firstFieldIndex) {
             this.call = call;
@@ -356,15 +359,15 @@ public final class HashExpiryCommands implements Family {
         }
 
         void add(int argumentIndex) {
-            argumentIndexes[count++] = argumentIndex;
+            argumentIndexes[changedCount++] = argumentIndex;
         }
 
         /// Journals and reports that the fields were given an expiry time, or were deleted if that time has passed.
-        void journalAndNotifyExpiry(Hashes hash, long atMs) {
-            if (atMs <= call.nowMs()) {
+        void journalAndNotifyExpiry(Hashes hash, long expiresAtMs) {
+            if (expiresAtMs <= call.nowMs()) {
                 journalAndNotify(hash, JournalKeywords.HDEL, Event.HDEL);
             } else {
-                journalAndNotify(hash, JournalKeywords.HPEXPIREAT, Event.HEXPIRE, atMs);
+                journalAndNotify(hash, JournalKeywords.HPEXPIREAT, Event.HEXPIRE, expiresAtMs);
             }
         }
 
@@ -372,25 +375,25 @@ public final class HashExpiryCommands implements Family {
             journalAndNotify(hash, command, event, Strings.NO_EXPIRY);
         }
 
-        private void journalAndNotify(Hashes hash, Slice command, Event event, long atMs) {
-            if (count == 0) {
+        private void journalAndNotify(Hashes hash, Slice command, Event event, long expiresAtMs) {
+            if (changedCount == 0) {
                 return;
             }
             hash.finishChanges(event);
-            boolean isTimed = atMs != Strings.NO_EXPIRY;
-            boolean isCounted = event != Event.HDEL;
-            var record = call.journalAs(2 + (isTimed ? 1 : 0) + (isCounted ? 2 : 0) + count);
-            record.bulk(command);
-            record.bulk(call.at(1));
-            if (isTimed) {
-                record.bulk(atMs);
+            boolean hasExpiry = expiresAtMs != Strings.NO_EXPIRY;
+            boolean hasFieldsKeyword = event != Event.HDEL;
+            var journalRecord = call.journalAs(2 + (hasExpiry ? 1 : 0) + (hasFieldsKeyword ? 2 : 0) + changedCount);
+            journalRecord.bulk(command);
+            journalRecord.bulk(call.at(1));
+            if (hasExpiry) {
+                journalRecord.bulk(expiresAtMs);
             }
-            if (isCounted) {
-                record.bulk(JournalKeywords.FIELDS);
-                record.bulk(count);
+            if (hasFieldsKeyword) {
+                journalRecord.bulk(JournalKeywords.FIELDS);
+                journalRecord.bulk(changedCount);
             }
-            for (int i = 0; i < count; i++) {
-                record.bulk(call.at(argumentIndexes[i]));
+            for (int i = 0; i < changedCount; i++) {
+                journalRecord.bulk(call.at(argumentIndexes[i]));
             }
         }
     }

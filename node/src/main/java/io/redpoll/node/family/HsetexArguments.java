@@ -49,19 +49,19 @@ final class HsetexArguments {
         firstFieldIndex = parseFirstFieldIndex(call, options);
     }
 
-    private static int parseFirstFieldIndex(Call call, Options fields) {
-        if (!fields.hasArgumentsLeft(3)) {
+    private static int parseFirstFieldIndex(Call call, Options options) {
+        if (!options.hasArgumentsLeft(3)) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
-        var count = fields.value();
-        if (!count.isLong() || count.toLong() < 1 || count.toLong() > Integer.MAX_VALUE) {
+        var numfields = options.value();
+        if (!numfields.isLong() || numfields.toLong() < 1 || numfields.toLong() > Integer.MAX_VALUE) {
             throw CommandException.NUMFIELDS_TO_SET_NOT_POSITIVE;
         }
-        int first = fields.argumentIndex() + 1;
-        if (call.count() - first != 2 * count.toLong()) {
+        int firstIndex = options.argumentIndex() + 1;
+        if (call.count() - firstIndex != 2 * numfields.toLong()) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
-        return first;
+        return firstIndex;
     }
 
     private boolean hasExpiry() {
@@ -110,29 +110,30 @@ final class HsetexArguments {
     }
 
     private void journalHsetex() {
-        var record = call.journalAs(4 + (keepsExpiry ? 1 : 0) + (hasExpiry() ? 2 : 0) + call.count() - firstFieldIndex);
-        record.bulk(JournalKeywords.HSETEX);
-        record.bulk(call.at(1));
+        var journalRecord =
+                call.journalAs(4 + (keepsExpiry ? 1 : 0) + (hasExpiry() ? 2 : 0) + call.count() - firstFieldIndex);
+        journalRecord.bulk(JournalKeywords.HSETEX);
+        journalRecord.bulk(call.at(1));
         if (keepsExpiry) {
-            record.bulk(JournalKeywords.KEEPTTL);
+            journalRecord.bulk(JournalKeywords.KEEPTTL);
         }
         if (hasExpiry()) {
-            record.bulk(JournalKeywords.PXAT);
-            record.bulk(expiresAtMs);
+            journalRecord.bulk(JournalKeywords.PXAT);
+            journalRecord.bulk(expiresAtMs);
         }
-        record.bulk(JournalKeywords.FIELDS);
-        record.bulk((call.count() - firstFieldIndex) / 2);
+        journalRecord.bulk(JournalKeywords.FIELDS);
+        journalRecord.bulk((call.count() - firstFieldIndex) / 2);
         for (int i = firstFieldIndex; i < call.count(); i++) {
-            record.bulk(call.at(i));
+            journalRecord.bulk(call.at(i));
         }
     }
 
     private void journalHdel() {
-        var record = call.journalAs(2 + (call.count() - firstFieldIndex) / 2);
-        record.bulk(JournalKeywords.HDEL);
-        record.bulk(call.at(1));
+        var journalRecord = call.journalAs(2 + (call.count() - firstFieldIndex) / 2);
+        journalRecord.bulk(JournalKeywords.HDEL);
+        journalRecord.bulk(call.at(1));
         for (int i = firstFieldIndex; i < call.count(); i += 2) {
-            record.bulk(call.at(i));
+            journalRecord.bulk(call.at(i));
         }
     }
 }

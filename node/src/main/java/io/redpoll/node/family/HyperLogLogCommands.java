@@ -35,13 +35,13 @@ public final class HyperLogLogCommands implements Family {
 
     /// Replies with 1 if the estimate may have changed or the key is new, else 0.
     void pfadd(Call call) {
-        var sketches = call.hyperLogLogs();
+        var hyperLogLogs = call.hyperLogLogs();
         openHyperLogLog(call);
-        call.expectWork(sketches.estimateRegisterUpdateWork(call.count() - 2));
+        call.expectWork(hyperLogLogs.estimateRegisterUpdateWork(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
-            sketches.add(call.at(i));
+            hyperLogLogs.add(call.at(i));
         }
-        call.reply().integer(sketches.finishAdding(call.at(1)) ? 1 : 0);
+        call.reply().integer(hyperLogLogs.finishAdding(call.at(1)) ? 1 : 0);
         journalAsSetIfNeeded(call);
     }
 
@@ -69,19 +69,19 @@ public final class HyperLogLogCommands implements Family {
     /// Replies with the estimate; 0 if there is no key. A master caches the estimate for a single key in the
     /// value, and journals that as SETRANGE.
     void pfcount(Call call) {
-        var sketches = call.hyperLogLogs();
+        var hyperLogLogs = call.hyperLogLogs();
         if (call.count() == 2) {
             // A Redis master sends PFCOUNT itself.
             boolean mayCache = call.dataAccess().mayReadChangeData() || call.cannotBeRefused();
-            call.reply().integer(mayCache ? sketches.countAndCache(call.at(1)) : sketches.count(call.at(1)));
+            call.reply().integer(mayCache ? hyperLogLogs.countAndCache(call.at(1)) : hyperLogLogs.count(call.at(1)));
             return;
         }
         call.expectWork((long) STEPS_PER_MERGED_KEY * call.count());
-        sketches.beginUnion();
+        hyperLogLogs.beginUnion();
         for (int i = 1; i < call.count(); i++) {
-            sketches.addToUnion(call.at(i), false);
+            hyperLogLogs.addToUnion(call.at(i), false);
         }
-        call.reply().integer(sketches.countUnion());
+        call.reply().integer(hyperLogLogs.countUnion());
     }
 
     final Command pfmerge = writes("pfmerge destkey:key [sourcekey:key ...]", GROWS)
@@ -92,15 +92,15 @@ public final class HyperLogLogCommands implements Family {
 
     /// Replies with OK.
     void pfmerge(Call call) {
-        var sketches = call.hyperLogLogs();
+        var hyperLogLogs = call.hyperLogLogs();
         call.expectWork((long) STEPS_PER_MERGED_KEY * call.count());
-        sketches.beginUnion();
+        hyperLogLogs.beginUnion();
         for (int i = 1; i < call.count(); i++) {
-            sketches.addToUnion(call.at(i), true);
+            hyperLogLogs.addToUnion(call.at(i), true);
         }
         openHyperLogLog(call);
-        call.expectWork(sketches.estimateMergeWork());
-        sketches.mergeUnionInto(call.at(1));
+        call.expectWork(hyperLogLogs.estimateMergeWork());
+        hyperLogLogs.mergeUnionInto(call.at(1));
         journalAsSetIfNeeded(call);
         call.reply().ok();
     }
@@ -114,30 +114,30 @@ public final class HyperLogLogCommands implements Family {
     /// GETREG makes the HyperLogLog dense and replies with its registers, DECODE with the codes of a sparse one,
     /// ENCODING with `dense` or `sparse`, and TODENSE with 1 if it was sparse, else 0.
     void pfdebug(Call call) {
-        var sketches = call.hyperLogLogs();
-        var word = call.at(1);
+        var hyperLogLogs = call.hyperLogLogs();
+        var subcommand = call.at(1);
         var key = call.at(2);
         if (!call.keys().exists(key)) {
             throw CommandException.error("The specified key does not exist");
         }
-        boolean isDense = sketches.isDense(key);
-        if (word.is("GETREG")) {
-            sketches.convertToDense(key);
+        boolean isDense = hyperLogLogs.isDense(key);
+        if (subcommand.is("GETREG")) {
+            hyperLogLogs.convertToDense(key);
             call.reply().array(REGISTER_COUNT);
             for (int i = 0; i < REGISTER_COUNT; i++) {
-                call.reply().integer(sketches.denseRegister(key, i));
+                call.reply().integer(hyperLogLogs.denseRegister(key, i));
             }
-        } else if (word.is("DECODE")) {
+        } else if (subcommand.is("DECODE")) {
             if (isDense) {
                 throw CommandException.error("HLL encoding is not sparse");
             }
-            call.reply().bulk(sketches.describeSparseCodes(key));
-        } else if (word.is("ENCODING")) {
+            call.reply().bulk(hyperLogLogs.describeSparseCodes(key));
+        } else if (subcommand.is("ENCODING")) {
             call.reply().simple(isDense ? "dense" : "sparse");
-        } else if (word.is("TODENSE")) {
-            call.reply().integer(sketches.convertToDense(key) ? 1 : 0);
+        } else if (subcommand.is("TODENSE")) {
+            call.reply().integer(hyperLogLogs.convertToDense(key) ? 1 : 0);
         } else {
-            throw CommandException.error("Unknown PFDEBUG subcommand '" + word + "'");
+            throw CommandException.error("Unknown PFDEBUG subcommand '" + subcommand + "'");
         }
     }
 
@@ -149,9 +149,9 @@ public final class HyperLogLogCommands implements Family {
     /// Replies with OK, or with a description of the error.
     void pfselftest(Call call) {
         call.expectWork(Long.MAX_VALUE);
-        var wrong = call.hyperLogLogs().selfTest();
-        if (wrong != null) {
-            throw CommandException.error("TESTFAILED " + wrong);
+        var failureMessage = call.hyperLogLogs().selfTest();
+        if (failureMessage != null) {
+            throw CommandException.error("TESTFAILED " + failureMessage);
         }
         call.reply().ok();
     }

@@ -39,27 +39,28 @@ final class IdleEntries {
     ///
     /// @param entriesMax the maximum number of entries; 0 for no limit
     IdleEntries(Streams stream, StreamGroup group, long minIdleMs, long entriesMax) {
-        int limit = (int) (entriesMax == 0 ? CLAIMED_ENTRIES_MAX : Math.min(entriesMax, CLAIMED_ENTRIES_MAX));
+        int entryCountMax = (int) (entriesMax == 0 ? CLAIMED_ENTRIES_MAX : Math.min(entriesMax, CLAIMED_ENTRIES_MAX));
         long nowMs = stream.nowMs();
-        boolean isAny = hasIdleEntry(stream, group, minIdleMs);
-        long fromMs = group.earliestDeliveryMs();
-        timeUntilNextIdleMs =
-                fromMs == Long.MAX_VALUE ? Math.max(minIdleMs, RECHECK_IF_NONE_PENDING_MS) : fromMs + minIdleMs - nowMs;
-        if (!isAny) {
+        boolean hasAnyIdleEntry = hasIdleEntry(stream, group, minIdleMs);
+        long earliestDeliveryMs = group.earliestDeliveryMs();
+        timeUntilNextIdleMs = earliestDeliveryMs == Long.MAX_VALUE
+                ? Math.max(minIdleMs, RECHECK_IF_NONE_PENDING_MS)
+                : earliestDeliveryMs + minIdleMs - nowMs;
+        if (!hasAnyIdleEntry) {
             return;
         }
         for (var pending = untrimmedPendingEntries(stream, group); pending.next(); ) {
             if (nowMs - pending.deliveredAtMs() < minIdleMs) {
                 continue;
             }
-            var last = foundEntries.size() < limit ? null : foundEntries.peek();
-            if (last != null && pending.deliveredAtMs() >= last.deliveredMs) {
+            var newestKeptEntry = foundEntries.size() < entryCountMax ? null : foundEntries.peek();
+            if (newestKeptEntry != null && pending.deliveredAtMs() >= newestKeptEntry.deliveredMs) {
                 continue;
             }
             var id = pending.id();
             if (stream.hasEntry(id)) {
                 foundEntries.add(new Idle(id, pending.deliveredAtMs(), pending.deliveryCount()));
-                if (foundEntries.size() > limit) {
+                if (foundEntries.size() > entryCountMax) {
                     foundEntries.poll();
                 }
             }
@@ -73,15 +74,15 @@ final class IdleEntries {
         if (nowMs - group.earliestDeliveryMs() < minIdleMs) {
             return false;
         }
-        long fromMs = Long.MAX_VALUE;
+        long earliestDeliveryMs = Long.MAX_VALUE;
         for (var pending = untrimmedPendingEntries(stream, group); pending.next(); ) {
             if (nowMs - pending.deliveredAtMs() < minIdleMs) {
-                fromMs = Math.min(fromMs, pending.deliveredAtMs());
+                earliestDeliveryMs = Math.min(earliestDeliveryMs, pending.deliveredAtMs());
             } else if (stream.hasEntry(pending.id())) {
                 return true;
             }
         }
-        StreamGroups.setEarliestDeliveryMs(group, fromMs);
+        StreamGroups.setEarliestDeliveryMs(group, earliestDeliveryMs);
         return false;
     }
 

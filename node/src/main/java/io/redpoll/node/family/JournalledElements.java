@@ -11,7 +11,7 @@ final class JournalledElements {
     private static final int RESERVATION_STEP_BYTES = 2 << 20;
 
     private final Call call;
-    private final Slice command;
+    private final Slice commandName;
     private final Slice key;
     private final int elementCount;
     private final int argumentsPerElement;
@@ -19,12 +19,12 @@ final class JournalledElements {
     private long reservedBytes;
 
     /// @param argumentsPerElement the number of arguments for each element
-    JournalledElements(Call call, Slice command, Slice key, int elementCount, int argumentsPerElement) {
+    JournalledElements(Call call, Slice commandName, Slice key, int elementCount, int argumentsPerElement) {
         call.memory()
                 .reserveOffHeap(
                         2L * key.length() * (elementCount / ELEMENTS_PER_COMMAND_MAX)); // each command repeats the key
         this.call = call;
-        this.command = command;
+        this.commandName = commandName;
         this.key = key;
         this.elementCount = elementCount;
         this.argumentsPerElement = argumentsPerElement;
@@ -35,10 +35,10 @@ final class JournalledElements {
         call.memory().requireFitsInJournalRecord((long) call.journalRecord().size() + key.length() + element.length());
         reserveMemoryFor(element);
         if (writtenCount % ELEMENTS_PER_COMMAND_MAX == 0) {
-            var record = call.journalAs(
+            var journalRecord = call.journalAs(
                     2 + argumentsPerElement * Math.min(ELEMENTS_PER_COMMAND_MAX, elementCount - writtenCount));
-            record.bulk(command);
-            record.bulk(key);
+            journalRecord.bulk(commandName);
+            journalRecord.bulk(key);
         }
         writtenCount++;
         return call.journalRecord();
@@ -46,10 +46,10 @@ final class JournalledElements {
 
     /// Reserves room for the element, and for two more copies of the record: in a transaction and in the journal.
     private void reserveMemoryFor(Slice element) {
-        long missing = 2L * call.journalRecord().size() + 3L * element.length() - reservedBytes;
-        if (missing >= RESERVATION_STEP_BYTES) {
-            call.memory().reserveOffHeap(missing);
-            reservedBytes += missing;
+        long unreservedBytes = 2L * call.journalRecord().size() + 3L * element.length() - reservedBytes;
+        if (unreservedBytes >= RESERVATION_STEP_BYTES) {
+            call.memory().reserveOffHeap(unreservedBytes);
+            reservedBytes += unreservedBytes;
         }
     }
 }

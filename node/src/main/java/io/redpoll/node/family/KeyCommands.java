@@ -42,13 +42,13 @@ public final class KeyCommands implements Family {
 
     /// Replies with the number of keys that were deleted.
     void del(Call call) {
-        int deleted = 0;
+        int deletedCount = 0;
         for (int i = 1; i < call.count(); i++) {
             if (call.keys().delete(call.at(i))) {
-                deleted++;
+                deletedCount++;
             }
         }
-        call.reply().integer(deleted);
+        call.reply().integer(deletedCount);
     }
 
     final Command unlink = writes("unlink key [key ...]", FAST)
@@ -72,13 +72,13 @@ public final class KeyCommands implements Family {
 
     /// Replies with the count; a key named twice counts twice.
     void exists(Call call) {
-        int found = 0;
+        int foundCount = 0;
         for (int i = 1; i < call.count(); i++) {
             if (call.keys().exists(call.at(i))) {
-                found++;
+                foundCount++;
             }
         }
-        call.reply().integer(found);
+        call.reply().integer(foundCount);
     }
 
     final Command touch = reads("touch key [key ...]", FAST)
@@ -90,13 +90,13 @@ public final class KeyCommands implements Family {
 
     /// Replies with the count.
     void touch(Call call) {
-        int found = 0;
+        int foundCount = 0;
         for (int i = 1; i < call.count(); i++) {
             if (call.keys().touch(call.at(i))) {
-                found++;
+                foundCount++;
             }
         }
-        call.reply().integer(found);
+        call.reply().integer(foundCount);
     }
 
     final Command type = reads("type key", FAST)
@@ -136,11 +136,11 @@ public final class KeyCommands implements Family {
         if (!call.keys().exists(call.at(1))) {
             throw NO_SUCH_KEY;
         }
-        boolean free = !call.keys().exists(call.at(2));
-        if (free) {
+        boolean isNewNameFree = !call.keys().exists(call.at(2));
+        if (isNewNameFree) {
             call.keys().rename(call.at(1), call.at(2));
         }
-        call.reply().integer(free ? 1 : 0);
+        call.reply().integer(isNewNameFree ? 1 : 0);
     }
 
     final Command copy = writes("copy source:key destination:key [DB destination-db:integer] [REPLACE]", GROWS)
@@ -171,25 +171,25 @@ public final class KeyCommands implements Family {
         }
         call.expectWorkOnValue(call.at(1), BYTES_COPIED_PER_STEP);
         if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
-            long bytes = call.keys().memoryUsageBytes(call.at(1), Long.MAX_VALUE);
-            call.memory().reserveOffHeap(bytes + bytes / 4); // the copy of a tree may be less dense
+            long valueBytes = call.keys().memoryUsageBytes(call.at(1), Long.MAX_VALUE);
+            call.memory().reserveOffHeap(valueBytes + valueBytes / 4); // the copy of a tree may be less dense
         }
         boolean copied = (replace || !call.keys().existsIn(database, call.at(2)))
                 && call.keys().copy(call.at(1), call.at(2), database);
         call.reply().integer(copied ? 1 : 0);
     }
 
-    private void requireNoCluster(String command) {
+    private void requireClusterDisabled(String command) {
         if (isClusterEnabled.getAsBoolean()) {
             throw CommandException.error(command + " is not allowed in cluster mode");
         }
     }
 
-    private int parseDatabaseIndex(Call call, Slice index) {
-        if (!index.isLong()) {
+    private int parseDatabaseIndex(Call call, Slice indexText) {
+        if (!indexText.isLong()) {
             throw CommandException.NOT_AN_INTEGER;
         }
-        long number = index.toLong();
+        long number = indexText.toLong();
         if (number != (int) number) {
             throw CommandException.OUT_OF_INT32_RANGE;
         }
@@ -208,12 +208,12 @@ public final class KeyCommands implements Family {
 
     /// Replies with 1, or with 0 if the key does not exist here or exists in the other database.
     void move(Call call) {
-        requireNoCluster("MOVE");
-        var index = call.at(2);
-        if (!index.isLong()) {
+        requireClusterDisabled("MOVE");
+        var indexText = call.at(2);
+        if (!indexText.isLong()) {
             throw CommandException.NOT_AN_INTEGER;
         }
-        int database = parseDatabaseIndex(call, index);
+        int database = parseDatabaseIndex(call, indexText);
         if (database == call.session().db()) {
             throw SAME_SOURCE_AND_DESTINATION;
         }
@@ -228,7 +228,7 @@ public final class KeyCommands implements Family {
 
     /// Replies with OK.
     void swapdb(Call call) {
-        requireNoCluster("SWAPDB");
+        requireClusterDisabled("SWAPDB");
         if (!call.at(1).isLong()) {
             throw CommandException.FIRST_DB_INDEX_INVALID;
         }

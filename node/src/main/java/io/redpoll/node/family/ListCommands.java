@@ -124,21 +124,21 @@ public final class ListCommands implements Family {
         if (call.count() > 3) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
-        boolean counted = call.count() == 3;
+        boolean hasCount = call.count() == 3;
         long count = 1;
-        if (counted) {
+        if (hasCount) {
             count = call.at(2).isLong() ? call.at(2).toLong() : -1;
             if (count < 0) {
                 throw NOT_POSITIVE;
             }
         }
         if (!call.lists().openForWrite(call.at(1))) {
-            if (counted) {
+            if (hasCount) {
                 call.reply().nilArray();
             } else {
                 call.reply().nil();
             }
-        } else if (counted) {
+        } else if (hasCount) {
             popMany(call, atHead, count);
         } else {
             popOne(call, atHead);
@@ -160,13 +160,13 @@ public final class ListCommands implements Family {
         int count = (int) Math.min(countMax, list.count());
         call.expectWork(count);
         if (count > 0) {
-            long bytes = 0;
-            var popped = list.elementsFrom(atHead ? 0 : list.count() - count);
-            int left = count;
+            long replyBytes = 0;
+            var elementsToPop = list.elementsFrom(atHead ? 0 : list.count() - count);
+            int remainingCount = count;
             do {
-                bytes += popped.elementName().length();
-            } while (--left > 0 && popped.next());
-            call.expectReplySize(bytes, count);
+                replyBytes += elementsToPop.elementName().length();
+            } while (--remainingCount > 0 && elementsToPop.next());
+            call.expectReplySize(replyBytes, count);
         }
         call.reply().array(count);
         for (int i = 0; i < count; i++) {
@@ -214,8 +214,8 @@ public final class ListCommands implements Family {
     /// Announces the work of finding an element from the nearer end.
     private static void expectSeekWork(Call call, long index) {
         long count = call.lists().count();
-        long fromHead = index < 0 ? index + count : index;
-        call.expectWork(Math.min(fromHead, count - fromHead) / ELEMENTS_SKIPPED_PER_STEP);
+        long distanceFromHead = index < 0 ? index + count : index;
+        call.expectWork(Math.min(distanceFromHead, count - distanceFromHead) / ELEMENTS_SKIPPED_PER_STEP);
     }
 
     final Command lset = writes("lset key index element", GROWS)
@@ -250,8 +250,8 @@ public final class ListCommands implements Family {
 
     /// Replies with the new length, 0 if there is no key, -1 if the pivot is not in the list.
     void linsert(Call call) {
-        boolean behind = call.at(2).is("AFTER");
-        if (!behind && !call.at(2).is("BEFORE")) {
+        boolean insertsAfter = call.at(2).is("AFTER");
+        if (!insertsAfter && !call.at(2).is("BEFORE")) {
             throw SYNTAX;
         }
         var list = call.lists();
@@ -260,7 +260,7 @@ public final class ListCommands implements Family {
             return;
         }
         call.expectWork(list.count() / ELEMENTS_COMPARED_PER_STEP);
-        if (!list.insert(behind, call.at(3), call.at(4))) {
+        if (!list.insert(insertsAfter, call.at(3), call.at(4))) {
             call.reply().integer(-1);
         } else {
             list.finishChanges(Event.LINSERT);
@@ -284,9 +284,9 @@ public final class ListCommands implements Family {
         var list = call.lists();
         list.openForWrite(call.at(1));
         call.expectWork(list.count() / ELEMENTS_COMPARED_PER_STEP);
-        long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : saturatedAbs(count), call.at(3));
+        long removedCount = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : saturatedAbs(count), call.at(3));
         list.finishChanges(Event.LREM);
-        call.reply().integer(removed);
+        call.reply().integer(removedCount);
     }
 
     private static long saturatedAbs(long number) {
@@ -305,19 +305,19 @@ public final class ListCommands implements Family {
         var list = call.lists();
         list.open(call.at(1));
         long count = list.count();
-        long first = normalizeStart(start, count);
-        long last = normalizeStop(stop, count);
-        if (first > last) {
+        long firstIndex = normalizeStart(start, count);
+        long lastIndex = normalizeStop(stop, count);
+        if (firstIndex > lastIndex) {
             call.reply().array(0);
             return;
         }
-        long left = last - first + 1;
-        call.expectWork(left + Math.min(first, count - first) / ELEMENTS_SKIPPED_PER_STEP);
-        call.reply().array((int) left);
-        var elements = list.elementsFrom(first);
+        long remainingCount = lastIndex - firstIndex + 1;
+        call.expectWork(remainingCount + Math.min(firstIndex, count - firstIndex) / ELEMENTS_SKIPPED_PER_STEP);
+        call.reply().array((int) remainingCount);
+        var elements = list.elementsFrom(firstIndex);
         do {
             call.reply().bulk(elements.elementName());
-        } while (--left > 0 && elements.next());
+        } while (--remainingCount > 0 && elements.next());
     }
 
     private static long normalizeStart(long index, long count) {
@@ -340,10 +340,10 @@ public final class ListCommands implements Family {
         long stop = call.longAt(3);
         var list = call.lists();
         if (list.openForWrite(call.at(1))) {
-            long first = normalizeStart(start, list.count());
-            long last = normalizeStop(stop, list.count());
-            call.expectWork((list.count() - Math.max(0, last - first)) / ELEMENTS_SKIPPED_PER_STEP);
-            list.trim(first, last);
+            long firstIndex = normalizeStart(start, list.count());
+            long lastIndex = normalizeStop(stop, list.count());
+            call.expectWork((list.count() - Math.max(0, lastIndex - firstIndex)) / ELEMENTS_SKIPPED_PER_STEP);
+            list.trim(firstIndex, lastIndex);
             list.finishChanges(Event.LTRIM);
         }
         call.reply().ok();
@@ -360,7 +360,7 @@ public final class ListCommands implements Family {
     void lpos(Call call) {
         long rank = 1;
         long count = -1;
-        long compared = 0;
+        long comparisonsMax = 0;
         for (var options = call.optionsFrom(3); options.next(); ) {
             if (options.is("RANK")) {
                 rank = options.nextLong();
@@ -373,21 +373,21 @@ public final class ListCommands implements Family {
             } else if (options.is("COUNT")) {
                 count = options.nextNonNegativeLong(CommandException.COUNT_IS_NEGATIVE);
             } else if (options.is("MAXLEN")) {
-                compared = options.nextNonNegativeLong(CommandException.MAXLEN_IS_NEGATIVE);
+                comparisonsMax = options.nextNonNegativeLong(CommandException.MAXLEN_IS_NEGATIVE);
             } else {
                 throw SYNTAX;
             }
         }
         var matches = new Matches(call, Math.abs(rank) - 1, count < 0 ? 1 : count);
-        int mark = call.reply().size();
+        int replyStartIndex = call.reply().size();
         call.lists().open(call.at(1));
         call.expectWork(call.lists().count() / ELEMENTS_COMPARED_PER_STEP);
         call.lists()
                 .visitMatchingIndexes(
-                        call.at(2), rank > 0, compared == 0 ? Long.MAX_VALUE : compared, matches::onMatch);
+                        call.at(2), rank > 0, comparisonsMax == 0 ? Long.MAX_VALUE : comparisonsMax, matches::onMatch);
         if (count >= 0) {
-            call.reply().insertArrayHeader(mark, matches.count);
-        } else if (matches.count == 0) {
+            call.reply().insertArrayHeader(replyStartIndex, matches.repliedCount);
+        } else if (matches.repliedCount == 0) {
             call.reply().nil();
         }
     }
@@ -397,7 +397,7 @@ public final class ListCommands implements Family {
         private final Call call;
         private final long countMax;
         private long matchesToSkip;
-        private int count;
+        private int repliedCount;
 
         /// @param countMax 0 for all
         Matches(Call call, long matchesToSkip, long countMax) {
@@ -412,8 +412,8 @@ public final class ListCommands implements Family {
                 return true;
             }
             call.reply().integer(index);
-            count++;
-            return count != countMax;
+            repliedCount++;
+            return repliedCount != countMax;
         }
     }
 
@@ -456,13 +456,13 @@ public final class ListCommands implements Family {
     }
 
     /// Moves an element and replies with it; returns false, without a reply, if there is none.
-    static boolean tryMoveElement(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
+    static boolean tryMoveElement(Call call, Slice sourceKey, Slice destinationKey, boolean fromHead, boolean toHead) {
         var list = call.lists();
-        if (!list.openForWrite(from)) {
+        if (!list.openForWrite(sourceKey)) {
             return false;
         }
         call.expectReplySize(list.peek(fromHead).length(), 1);
-        list.moveElement(from, fromHead, to, toHead, call.reply()::bulk);
+        list.moveElement(sourceKey, fromHead, destinationKey, toHead, call.reply()::bulk);
         return true;
     }
 
@@ -474,9 +474,9 @@ public final class ListCommands implements Family {
 
     /// Replies with the key and an array of elements; nil if no key has any. Journalled as LPOP or RPOP.
     void lmpop(Call call) {
-        var many = ManyPop.parse(call, 1);
-        for (int i = many.firstKeyIndex(); i <= many.lastKeyIndex(); i++) {
-            if (many.tryPopAndReply(call, call.at(i))) {
+        var popRequest = ManyPop.parse(call, 1);
+        for (int i = popRequest.firstKeyIndex(); i <= popRequest.lastKeyIndex(); i++) {
+            if (popRequest.tryPopAndReply(call, call.at(i))) {
                 return;
             }
         }
@@ -487,17 +487,18 @@ public final class ListCommands implements Family {
     record ManyPop(int firstKeyIndex, int lastKeyIndex, boolean atHead, long count) {
         /// @param numkeysIndex position of `numkeys`
         static ManyPop parse(Call call, int numkeysIndex) {
-            long keys = call.at(numkeysIndex).isLong() ? call.at(numkeysIndex).toLong() : 0;
-            if (keys <= 0) {
+            long keyCount =
+                    call.at(numkeysIndex).isLong() ? call.at(numkeysIndex).toLong() : 0;
+            if (keyCount <= 0) {
                 throw NUMKEYS_NOT_POSITIVE;
             }
-            if (keys >= call.count() - numkeysIndex - 1) {
+            if (keyCount >= call.count() - numkeysIndex - 1) {
                 throw SYNTAX;
             }
-            int where = numkeysIndex + (int) keys + 1;
-            boolean atHead = parseIsLeft(call.at(where));
+            int directionIndex = numkeysIndex + (int) keyCount + 1;
+            boolean atHead = parseIsLeft(call.at(directionIndex));
             long count = 0;
-            for (var options = call.optionsFrom(where + 1); options.next(); ) {
+            for (var options = call.optionsFrom(directionIndex + 1); options.next(); ) {
                 if (!options.is("COUNT") || count != 0 || !options.hasArgumentsLeft(1)) {
                     throw SYNTAX;
                 }
@@ -507,7 +508,7 @@ public final class ListCommands implements Family {
                     throw COUNT_NOT_POSITIVE;
                 }
             }
-            return new ManyPop(numkeysIndex + 1, where - 1, atHead, Math.max(1, count));
+            return new ManyPop(numkeysIndex + 1, directionIndex - 1, atHead, Math.max(1, count));
         }
 
         /// Removes elements from a key and replies with them; returns false, without a reply, if there are none.
@@ -515,15 +516,15 @@ public final class ListCommands implements Family {
             if (!call.lists().openForWrite(key)) {
                 return false;
             }
-            long taken = Math.min(count, call.lists().count());
-            call.expectWork(taken);
-            var record = call.journalAs(3);
-            record.bulk(atHead ? "LPOP" : "RPOP");
-            record.bulk(key);
-            record.bulk(taken);
+            long popCount = Math.min(count, call.lists().count());
+            call.expectWork(popCount);
+            var journalRecord = call.journalAs(3);
+            journalRecord.bulk(atHead ? "LPOP" : "RPOP");
+            journalRecord.bulk(key);
+            journalRecord.bulk(popCount);
             call.reply().array(2);
             call.reply().bulk(key);
-            popMany(call, atHead, taken);
+            popMany(call, atHead, popCount);
             return true;
         }
     }

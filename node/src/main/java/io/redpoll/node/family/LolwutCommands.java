@@ -43,25 +43,31 @@ public final class LolwutCommands implements Family {
     /// Replies with a picture of redpolls on wires, which differs for each VERSION, and a line with the server's
     /// version.
     void lolwut(Call call) {
-        int at = 1;
+        int sizeArgumentIndex = 1;
         long seed = 1;
         if (call.count() > 1 && call.at(1).is("VERSION")) {
             seed = call.count() > 2 ? call.longAt(2) : seed;
-            at = 3;
+            sizeArgumentIndex = 3;
         }
-        int columns = call.count() > at ? clampDimension(call.longAt(at)) : DEFAULT_PICTURE_COLUMNS;
-        int wires = call.count() > at + 1 ? clampDimension(call.longAt(at + 1)) : DEFAULT_BIRD_ROWS;
+        int columns = call.count() > sizeArgumentIndex
+                ? clampDimension(call.longAt(sizeArgumentIndex))
+                : DEFAULT_PICTURE_COLUMNS;
+        int birdRowCount = call.count() > sizeArgumentIndex + 1
+                ? clampDimension(call.longAt(sizeArgumentIndex + 1))
+                : DEFAULT_BIRD_ROWS;
         call.reply()
-                .verbatim("txt", drawPicture(new SplittableRandom(seed), columns, wires) + "\n" + versionLine + "\n");
+                .verbatim(
+                        "txt",
+                        drawPicture(new SplittableRandom(seed), columns, birdRowCount) + "\n" + versionLine + "\n");
     }
 
-    private static int clampDimension(long asked) {
-        return Math.clamp(asked, 1, DIMENSION_MAX);
+    private static int clampDimension(long requestedSize) {
+        return Math.clamp(requestedSize, 1, DIMENSION_MAX);
     }
 
-    private static String drawPicture(SplittableRandom random, int columns, int wires) {
+    private static String drawPicture(SplittableRandom random, int columns, int birdRowCount) {
         var picture = new StringBuilder();
-        for (int wire = 0; wire < wires; wire++) {
+        for (int birdRow = 0; birdRow < birdRowCount; birdRow++) {
             var lines = new StringBuilder[] {new StringBuilder(), new StringBuilder(), new StringBuilder()};
             while (lines[0].length() < columns) {
                 var bird = BIRD_DRAWINGS[random.nextInt(BIRD_DRAWINGS.length)];

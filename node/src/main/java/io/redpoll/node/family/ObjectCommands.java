@@ -67,11 +67,11 @@ public final class ObjectCommands implements Family {
 
     /// Replies with whole seconds, nil if there is no key.
     void objectIdletime(Call call) {
-        long seconds = call.keys().idleSeconds(call.at(2));
-        if (seconds >= 0 && isLfuPolicy.getAsBoolean()) {
+        long idleSeconds = call.keys().idleSeconds(call.at(2));
+        if (idleSeconds >= 0 && isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_SELECTED;
         }
-        replyIntegerOrNil(call, seconds);
+        replyIntegerOrNil(call, idleSeconds);
     }
 
     final Command objectFreq = reads("object|freq key")
@@ -83,11 +83,11 @@ public final class ObjectCommands implements Family {
 
     /// Replies with a number from 0 to 255, nil if there is no key.
     void objectFreq(Call call) {
-        int uses = call.keys().lfuCounter(call.at(2));
-        if (uses >= 0 && !isLfuPolicy.getAsBoolean()) {
+        int lfuCounter = call.keys().lfuCounter(call.at(2));
+        if (lfuCounter >= 0 && !isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_NOT_SELECTED;
         }
-        replyIntegerOrNil(call, uses);
+        replyIntegerOrNil(call, lfuCounter);
     }
 
     private static void replyIntegerOrNil(Call call, long value) {

@@ -6,11 +6,11 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /// A random selection of indexes, each at most once (Floyd's algorithm).
 final class RandomChoice {
-    private final int count;
+    private final int chosenCount;
     private final BitSet chosenIndexes;
 
-    private RandomChoice(int totalCount, int count) {
-        this.count = count;
+    private RandomChoice(int totalCount, int chosenCount) {
+        this.chosenCount = chosenCount;
         this.chosenIndexes = new BitSet(totalCount);
     }
 
@@ -19,20 +19,20 @@ final class RandomChoice {
         call.memory().reserveHeap(totalCount / Byte.SIZE);
         var choice = new RandomChoice(totalCount, (int) Math.min(totalCount, wantedCount));
         var random = ThreadLocalRandom.current();
-        for (int i = totalCount - choice.count; i < totalCount; i++) {
-            int place = random.nextInt(i + 1);
-            choice.chosenIndexes.set(choice.chosenIndexes.get(place) ? i : place);
+        for (int i = totalCount - choice.chosenCount; i < totalCount; i++) {
+            int randomIndex = random.nextInt(i + 1);
+            choice.chosenIndexes.set(choice.chosenIndexes.get(randomIndex) ? i : randomIndex);
         }
         return choice;
     }
 
-    int count() {
-        return count;
+    int chosenCount() {
+        return chosenCount;
     }
 
-    /// The first chosen index that is at least `from`; −1 if there is none.
-    int nextChosenIndex(int from) {
-        return chosenIndexes.nextSetBit(from);
+    /// The first chosen index that is at least `fromIndex`; −1 if there is none.
+    int nextChosenIndex(int fromIndex) {
+        return chosenIndexes.nextSetBit(fromIndex);
     }
 
     boolean isChosen(int index) {

@@ -18,14 +18,14 @@ final class RandomCount {
 
     /// The argument at `index`.
     ///
-    /// @param inPairs whether each element comes with its value or score
+    /// @param repliesInPairs whether each element comes with its value or score
     /// @throws CommandException if Redis refuses the count (object.c, getRangeLongFromObjectOrReply)
-    static long parseAt(Call call, int index, boolean inPairs) {
+    static long parseAt(Call call, int index, boolean repliesInPairs) {
         long count = call.longAt(index);
         if (count == Long.MIN_VALUE) {
             throw CommandException.COUNT_OUT_OF_RANGE;
         }
-        if (inPairs && Math.abs(count) > Long.MAX_VALUE / 2) {
+        if (repliesInPairs && Math.abs(count) > Long.MAX_VALUE / 2) {
             throw CommandException.OUT_OF_RANGE;
         }
         return count;

@@ -33,21 +33,21 @@ public final class ScanCommands implements Family {
     /// Replies with the next cursor, 0 at the end, and an array of keys. A key that exists during the whole scan is
     /// returned at least once.
     void scan(Call call) {
-        int[] type = {ANY_TYPE};
-        var options = ScanOptions.parse(call, 1, other -> {
-            boolean isType = other.is("TYPE") && other.hasArgumentsLeft(1);
+        int[] typeFilter = {ANY_TYPE};
+        var options = ScanOptions.parse(call, 1, option -> {
+            boolean isType = option.is("TYPE") && option.hasArgumentsLeft(1);
             if (isType) {
-                type[0] = parseTypeFilter(other.value());
+                typeFilter[0] = parseTypeFilter(option.value());
             }
             return isType;
         });
         var reply = call.reply();
-        int mark = reply.size();
-        var found = new Filter(call, options.pattern(), type[0], reply::bulk);
-        long next = call.keys().scan(options.cursor(), options.count(), found);
-        reply.insertArrayHeader(mark, found.matchCount);
-        reply.insertBulk(mark, call.scratch(Long.toUnsignedString(next)));
-        reply.insertArrayHeader(mark, 2);
+        int replyStartIndex = reply.size();
+        var keyFilter = new Filter(call, options.pattern(), typeFilter[0], reply::bulk);
+        long nextCursor = call.keys().scan(options.cursor(), options.count(), keyFilter);
+        reply.insertArrayHeader(replyStartIndex, keyFilter.matchCount);
+        reply.insertBulk(replyStartIndex, call.scratch(Long.toUnsignedString(nextCursor)));
+        reply.insertArrayHeader(replyStartIndex, 2);
     }
 
     /// The type code for a type name. An unknown name gets a code that matches no key.
@@ -67,13 +67,13 @@ public final class ScanCommands implements Family {
     void keys(Call call) {
         call.expectWork(STEPS_PER_KEY * call.keys().count());
         var reply = call.reply();
-        int mark = reply.size();
-        var found = new Filter(call, new NamePattern(call, call.at(1), false), ANY_TYPE, reply::bulk);
+        int replyStartIndex = reply.size();
+        var keyFilter = new Filter(call, new NamePattern(call, call.at(1), false), ANY_TYPE, reply::bulk);
         long cursor = 0;
         do {
-            cursor = call.keys().scan(cursor, KEYS_PER_BATCH, found);
+            cursor = call.keys().scan(cursor, KEYS_PER_BATCH, keyFilter);
         } while (cursor != 0);
-        reply.insertArrayHeader(mark, found.matchCount);
+        reply.insertArrayHeader(replyStartIndex, keyFilter.matchCount);
     }
 
     final Command randomkey = reads("randomkey")

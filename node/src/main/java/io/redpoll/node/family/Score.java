@@ -31,13 +31,13 @@ final class Score {
 
     /// Replies with the current member of a set. A score that is stored as text is copied, because parsing and
     /// formatting it would take a third of the command's time.
-    static void replyCurrentMember(Call call, SortedSets set, boolean withScore) {
-        var text = withScore ? set.scoreText() : null;
-        if (text == null) {
-            replyMember(call, set.member(), withScore ? set.score() : 0, withScore);
+    static void replyCurrentMember(Call call, SortedSets sortedSet, boolean withScore) {
+        var scoreText = withScore ? sortedSet.scoreText() : null;
+        if (scoreText == null) {
+            replyMember(call, sortedSet.member(), withScore ? sortedSet.score() : 0, withScore);
         } else {
-            replyMemberName(call, set.member(), withScore);
-            call.reply().real(text);
+            replyMemberName(call, sortedSet.member(), withScore);
+            call.reply().real(scoreText);
         }
     }
 

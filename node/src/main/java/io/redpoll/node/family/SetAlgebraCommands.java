@@ -39,14 +39,14 @@ public final class SetAlgebraCommands implements Family {
 
     /// Replies with a set.
     void sinter(Call call) {
-        int mark = call.reply().size();
+        int replyStartIndex = call.reply().size();
         int[] count = {0};
-        intersect(call, 1, call.count() - 1, member -> {
+        visitIntersection(call, 1, call.count() - 1, member -> {
             call.reply().bulk(member);
             count[0]++;
             return true;
         });
-        call.reply().insertSetHeader(mark, count[0]);
+        call.reply().insertSetHeader(replyStartIndex, count[0]);
     }
 
     final Command sinterstore = writes("sinterstore destination:key key [key ...]", GROWS)
@@ -58,7 +58,7 @@ public final class SetAlgebraCommands implements Family {
     /// Replies with how many members were stored.
     void sinterstore(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
-            intersect(call, 2, call.count() - 2, result::addAndContinue);
+            visitIntersection(call, 2, call.count() - 2, result::addAndContinue);
             storeResult(call, result, Event.SINTERSTORE);
         }
     }
@@ -77,9 +77,9 @@ public final class SetAlgebraCommands implements Family {
         if (numkeys.toLong() > call.count() - 2) {
             throw CommandException.NUMKEYS_EXCEEDS_ARGUMENTS;
         }
-        int keys = (int) numkeys.toLong();
+        int keyCount = (int) numkeys.toLong();
         long limit = 0;
-        var options = call.optionsFrom(2 + keys);
+        var options = call.optionsFrom(2 + keyCount);
         while (options.next()) {
             if (!options.is("LIMIT") || !options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
@@ -90,9 +90,9 @@ public final class SetAlgebraCommands implements Family {
             }
             limit = value.toLong();
         }
-        long most = limit == 0 ? Long.MAX_VALUE : limit;
+        long countMax = limit == 0 ? Long.MAX_VALUE : limit;
         long[] count = {0};
-        intersect(call, 2, keys, member -> ++count[0] < most);
+        visitIntersection(call, 2, keyCount, member -> ++count[0] < countMax);
         call.reply().integer(count[0]);
     }
 
@@ -105,10 +105,10 @@ public final class SetAlgebraCommands implements Family {
     /// Replies with a set.
     void sunion(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
-            unite(call, 1, result);
+            computeUnion(call, 1, result);
             call.reply().set(result.count());
-            for (var all = result.elements(); all.next(); ) {
-                call.reply().bulk(all.elementName());
+            for (var members = result.elements(); members.next(); ) {
+                call.reply().bulk(members.elementName());
             }
         }
     }
@@ -122,7 +122,7 @@ public final class SetAlgebraCommands implements Family {
     /// Replies with how many members were stored.
     void sunionstore(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
-            unite(call, 2, result);
+            computeUnion(call, 2, result);
             storeResult(call, result, Event.SUNIONSTORE);
         }
     }
@@ -135,14 +135,14 @@ public final class SetAlgebraCommands implements Family {
 
     /// Replies with a set.
     void sdiff(Call call) {
-        int mark = call.reply().size();
+        int replyStartIndex = call.reply().size();
         int[] count = {0};
-        subtract(call, 1, member -> {
+        visitDifference(call, 1, member -> {
             call.reply().bulk(member);
             count[0]++;
             return true;
         });
-        call.reply().insertSetHeader(mark, count[0]);
+        call.reply().insertSetHeader(replyStartIndex, count[0]);
     }
 
     final Command sdiffstore = writes("sdiffstore destination:key key [key ...]", GROWS)
@@ -154,7 +154,7 @@ public final class SetAlgebraCommands implements Family {
     /// Replies with how many members were stored.
     void sdiffstore(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
-            subtract(call, 2, result::addAndContinue);
+            visitDifference(call, 2, result::addAndContinue);
             storeResult(call, result, Event.SDIFFSTORE);
         }
     }
@@ -174,51 +174,51 @@ public final class SetAlgebraCommands implements Family {
         return sets;
     }
 
-    private static void intersect(Call call, int firstKeyIndex, int keyCount, Members result) {
+    private static void visitIntersection(Call call, int firstKeyIndex, int keyCount, Members memberVisitor) {
         var sets = openSets(call, firstKeyIndex, keyCount);
-        int smallest = 0;
+        int smallestSetIndex = 0;
         for (int i = 1; i < keyCount; i++) {
-            smallest = sets.memberCount(i) < sets.memberCount(smallest) ? i : smallest;
+            smallestSetIndex = sets.memberCount(i) < sets.memberCount(smallestSetIndex) ? i : smallestSetIndex;
         }
-        call.expectWork((long) keyCount * sets.memberCount(smallest));
-        sets.beginIteration(smallest);
-        long bytes = 0;
+        call.expectWork((long) keyCount * sets.memberCount(smallestSetIndex));
+        sets.beginIteration(smallestSetIndex);
+        long processedBytes = 0;
         while (sets.next()) {
             var member = sets.member();
-            bytes += (long) keyCount * member.length(); // each set hashes and compares it
-            call.expectBytesCopied(bytes);
-            boolean isShared = true;
-            for (int i = 0; i < keyCount && isShared; i++) {
-                isShared = i == smallest || sets.has(i, member);
+            processedBytes += (long) keyCount * member.length(); // each set hashes and compares it
+            call.expectBytesCopied(processedBytes);
+            boolean isInAllSets = true;
+            for (int i = 0; i < keyCount && isInAllSets; i++) {
+                isInAllSets = i == smallestSetIndex || sets.has(i, member);
             }
-            if (isShared && !result.visit(member)) {
+            if (isInAllSets && !memberVisitor.visit(member)) {
                 return;
             }
         }
     }
 
-    private static void unite(Call call, int firstKeyIndex, SetBuilder result) {
+    private static void computeUnion(Call call, int firstKeyIndex, SetBuilder result) {
         var sets = openSets(call, firstKeyIndex, call.count() - firstKeyIndex);
-        long members = 0;
+        long totalMemberCount = 0;
         for (int i = 0; i < sets.sourceCount(); i++) {
-            members += sets.memberCount(i);
+            totalMemberCount += sets.memberCount(i);
         }
-        call.expectWork(STEPS_PER_UNION_MEMBER * members);
-        long bytes = 0;
+        call.expectWork(STEPS_PER_UNION_MEMBER * totalMemberCount);
+        long processedBytes = 0;
         for (int i = 0; i < sets.sourceCount(); i++) {
             sets.beginIteration(i);
             while (sets.next()) {
                 var member = sets.member();
-                bytes += member.length();
-                call.expectBytesCopied(bytes);
+                processedBytes += member.length();
+                call.expectBytesCopied(processedBytes);
                 result.add(member);
             }
         }
     }
 
-    private static void subtract(Call call, int firstKeyIndex, Members result) {
+    private static void visitDifference(Call call, int firstKeyIndex, Members memberVisitor) {
         var sets = openSets(call, firstKeyIndex, call.count() - firstKeyIndex);
         call.expectWork((long) sets.sourceCount() * sets.memberCount(0));
-        sets.visitDifference(call::expectBytesCopied, result::visit);
+        sets.visitDifference(call::expectBytesCopied, memberVisitor::visit);
     }
 }

@@ -40,14 +40,14 @@ public final class SetCommands implements Family {
     void sadd(Call call) {
         var set = call.sets();
         set.openForWrite(call.at(1));
-        int added = 0;
+        int addedCount = 0;
         for (int i = 2; i < call.count(); i++) {
             if (set.add(call.at(i))) {
-                added++;
+                addedCount++;
             }
         }
         set.finishChanges(Event.SADD);
-        call.reply().integer(added);
+        call.reply().integer(addedCount);
     }
 
     final Command srem = writes("srem key member [member ...]", FAST)
@@ -60,14 +60,14 @@ public final class SetCommands implements Family {
     void srem(Call call) {
         var set = call.sets();
         set.openForWrite(call.at(1));
-        int removed = 0;
+        int removedCount = 0;
         for (int i = 2; i < call.count(); i++) {
             if (set.remove(call.at(i))) {
-                removed++;
+                removedCount++;
             }
         }
         set.finishChanges(Event.SREM);
-        call.reply().integer(removed);
+        call.reply().integer(removedCount);
     }
 
     final Command scard = reads("scard key", FAST)
@@ -148,8 +148,8 @@ public final class SetCommands implements Family {
             return;
         }
         var options = ScanOptions.parse(call, 2);
-        var members = new ElementsReply(call, options);
-        members.finishWithCursor(set.scan(options.cursor(), options.count(), members::add));
+        var scanReply = new ElementsReply(call, options);
+        scanReply.finishWithCursor(set.scan(options.cursor(), options.count(), scanReply::addIfMatches));
     }
 
     final Command smove = writes("smove source:key destination:key member", FAST)
@@ -163,12 +163,12 @@ public final class SetCommands implements Family {
         var source = call.sets();
         var target = call.secondSetsView();
         var member = call.at(3);
-        boolean found = source.open(call.at(1));
-        if (found) {
+        boolean isMemberFound = source.open(call.at(1));
+        if (isMemberFound) {
             target.open(call.at(2)); // as in Redis, only then it must not hold another type
-            found = source.has(member);
+            isMemberFound = source.has(member);
         }
-        if (!found) {
+        if (!isMemberFound) {
             call.reply().integer(0);
             return;
         }
@@ -228,22 +228,22 @@ public final class SetCommands implements Family {
             call.reply().set(0);
             return;
         }
-        int wanted = (int) Math.min(count, set.count());
-        call.expectWork((long) STEPS_PER_POPPED_MEMBER * wanted);
-        if (wanted < set.count()) {
-            try (var chosen = call.setBuilder().startEmpty()) {
-                chooseRandomMembers(call, set, wanted, chosen);
-                replyPoppedMembers(call, wanted, chosen::elements);
-                var journalled = new JournalledElements(call, JournalKeywords.SREM, key, wanted, 1);
-                for (var each = chosen.elements(); each.next(); ) {
-                    journalled.beginElement(each.elementName()).bulk(each.elementName());
+        int wantedCount = (int) Math.min(count, set.count());
+        call.expectWork((long) STEPS_PER_POPPED_MEMBER * wantedCount);
+        if (wantedCount < set.count()) {
+            try (var chosenMembers = call.setBuilder().startEmpty()) {
+                chooseRandomMembers(call, set, wantedCount, chosenMembers);
+                replyPoppedMembers(call, wantedCount, chosenMembers::elements);
+                var sremRecords = new JournalledElements(call, JournalKeywords.SREM, key, wantedCount, 1);
+                for (var memberIterator = chosenMembers.elements(); memberIterator.next(); ) {
+                    sremRecords.beginElement(memberIterator.elementName()).bulk(memberIterator.elementName());
                 }
-                for (var each = chosen.elements(); each.next(); ) {
-                    set.remove(each.elementName());
+                for (var memberIterator = chosenMembers.elements(); memberIterator.next(); ) {
+                    set.remove(memberIterator.elementName());
                 }
             }
         } else {
-            replyPoppedMembers(call, wanted, set::elements);
+            replyPoppedMembers(call, wantedCount, set::elements);
             set.clear();
             call.journalAs(2).bulk(JournalKeywords.DEL);
             call.journalRecord().bulk(key);
@@ -251,39 +251,39 @@ public final class SetCommands implements Family {
         set.finishChanges(Event.SPOP);
     }
 
-    /// Copies `wanted` random members, which must be fewer than the set has. All of them are chosen before the first is
-    /// removed, because the reply may still be refused.
-    private static void chooseRandomMembers(Call call, Sets set, int wanted, SetBuilder chosen) {
-        if (wanted <= set.count() / 2) {
-            var draws = new DistinctDraws(chosen, wanted);
+    /// Copies `wantedCount` random members, which must be fewer than the set has. All of them are chosen before
+    /// the first is removed, because the reply may still be refused.
+    private static void chooseRandomMembers(Call call, Sets set, int wantedCount, SetBuilder chosenMembers) {
+        if (wantedCount <= set.count() / 2) {
+            var draws = new DistinctDraws(chosenMembers, wantedCount);
             while (draws.shouldDrawAgain()) {
                 draws.add(set.randomMember());
             }
             if (draws.isComplete()) {
                 return;
             }
-            chosen.clear();
+            chosenMembers.clear();
             call.expectWork(set.count());
         }
-        var choice = RandomChoice.chooseIndexes(call, set.count(), wanted);
-        var all = set.elements();
-        for (int i = 0; all.next(); i++) {
+        var choice = RandomChoice.chooseIndexes(call, set.count(), wantedCount);
+        var memberIterator = set.elements();
+        for (int i = 0; memberIterator.next(); i++) {
             if (choice.isChosen(i)) {
-                chosen.add(all.elementName());
+                chosenMembers.add(memberIterator.elementName());
             }
         }
     }
 
     /// Replies with members that will be removed.
     private static void replyPoppedMembers(Call call, int count, Supplier<ElementIterator> members) {
-        long bytes = 0;
-        for (var all = members.get(); all.next(); ) {
-            bytes += all.elementName().length();
+        long replyBytes = 0;
+        for (var memberIterator = members.get(); memberIterator.next(); ) {
+            replyBytes += memberIterator.elementName().length();
         }
-        call.expectReplySize(bytes, count);
+        call.expectReplySize(replyBytes, count);
         call.reply().set(count);
-        for (var all = members.get(); all.next(); ) {
-            call.reply().bulk(all.elementName());
+        for (var memberIterator = members.get(); memberIterator.next(); ) {
+            call.reply().bulk(memberIterator.elementName());
         }
     }
 
@@ -312,9 +312,9 @@ public final class SetCommands implements Family {
         if (!set.open(call.at(1)) || count == 0) {
             call.reply().array(0);
         } else if (count < 0) {
-            int shown = RandomCount.countWithRepeats(call, count);
-            call.reply().array(shown);
-            for (int i = 0; i < shown; i++) {
+            int drawCount = RandomCount.countWithRepeats(call, count);
+            call.reply().array(drawCount);
+            for (int i = 0; i < drawCount; i++) {
                 call.reply().bulk(set.randomMember());
             }
         } else {
@@ -324,10 +324,10 @@ public final class SetCommands implements Family {
 
     private static void replyDistinctMembers(Call call, Sets set, long count) {
         if (RandomCount.shouldDrawOneByOne(call, count, set.count())) {
-            int mark = call.reply().size();
+            int replyStartIndex = call.reply().size();
             call.reply().array((int) count);
-            try (var drawn = call.setBuilder().startEmpty()) {
-                var draws = new DistinctDraws(drawn, count);
+            try (var drawnMembers = call.setBuilder().startEmpty()) {
+                var draws = new DistinctDraws(drawnMembers, count);
                 while (draws.shouldDrawAgain()) {
                     var member = set.randomMember();
                     if (draws.add(member)) {
@@ -338,15 +338,15 @@ public final class SetCommands implements Family {
                     return;
                 }
             }
-            call.reply().truncate(mark);
+            call.reply().truncate(replyStartIndex);
             call.expectWork(set.count());
         }
-        var chosen = RandomChoice.chooseIndexes(call, set.count(), count);
-        call.reply().array(chosen.count());
-        var all = set.elements();
-        for (int i = 0; all.next(); i++) {
-            if (chosen.isChosen(i)) {
-                call.reply().bulk(all.elementName());
+        var choice = RandomChoice.chooseIndexes(call, set.count(), count);
+        call.reply().array(choice.chosenCount());
+        var memberIterator = set.elements();
+        for (int i = 0; memberIterator.next(); i++) {
+            if (choice.isChosen(i)) {
+                call.reply().bulk(memberIterator.elementName());
             }
         }
     }

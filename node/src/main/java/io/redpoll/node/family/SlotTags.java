@@ -17,27 +17,27 @@ final class SlotTags {
     }
 
     static int tagForSlot(int slot) {
-        var known = tagBySlot;
-        if (known.length == 0) {
-            known = computeTags();
-            tagBySlot = known;
+        var tags = tagBySlot;
+        if (tags.length == 0) {
+            tags = computeTags();
+            tagBySlot = tags;
         }
-        return known[slot];
+        return tags[slot];
     }
 
     /// Tries one number after the other, until every slot has one.
     private static int[] computeTags() {
-        var found = new int[HashSlot.COUNT];
+        var tags = new int[HashSlot.COUNT];
         var digits = new NativeBytes();
-        int missing = HashSlot.COUNT;
-        for (int number = 1; missing > 0; number++) {
+        int untaggedSlotCount = HashSlot.COUNT;
+        for (int number = 1; untaggedSlotCount > 0; number++) {
             var text = digits.copyOf(Integer.toString(number).getBytes(StandardCharsets.US_ASCII));
             int slot = HashSlot.of(text.address(), text.length());
-            if (found[slot] == 0) {
-                found[slot] = number;
-                missing--;
+            if (tags[slot] == 0) {
+                tags[slot] = number;
+                untaggedSlotCount--;
             }
         }
-        return found;
+        return tags;
     }
 }

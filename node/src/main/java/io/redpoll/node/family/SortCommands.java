@@ -65,17 +65,17 @@ public final class SortCommands implements Family {
         /// Whether the rows are returned in reverse order.
         boolean isReversed;
 
-        void clampLimit(int rows) {
-            startRow = Math.clamp(limitOffset, 0, rows);
-            endRow = limitCount < 0 ? rows : (int) Math.min(rows, startRow + Math.min(limitCount, rows));
+        void clampLimit(int rowCount) {
+            startRow = Math.clamp(limitOffset, 0, rowCount);
+            endRow = limitCount < 0 ? rowCount : (int) Math.min(rowCount, startRow + Math.min(limitCount, rowCount));
         }
 
         int resultValueCount() {
-            long values = (long) (endRow - startRow) * Math.max(1, getPatterns.size());
-            if (values > Integer.MAX_VALUE) {
+            long valueCount = (long) (endRow - startRow) * Math.max(1, getPatterns.size());
+            if (valueCount > Integer.MAX_VALUE) {
                 throw CommandException.REPLY_TOO_LONG;
             }
-            return (int) values;
+            return (int) valueCount;
         }
 
         /// Whether the elements keep the order in which they are stored.
@@ -100,12 +100,12 @@ public final class SortCommands implements Family {
 
     /// Replies with an array; with STORE, the number of elements stored, journalled as DEL and RPUSH.
     void sort(Call call) {
-        var wanted = parseOptions(call, true);
-        try (var rows = loadSortedRows(call, wanted)) {
-            if (wanted.destinationKey == null) {
-                replyResult(call, wanted, rows);
+        var sortOptions = parseOptions(call, true);
+        try (var rows = loadSortedRows(call, sortOptions)) {
+            if (sortOptions.destinationKey == null) {
+                replyResult(call, sortOptions, rows);
             } else {
-                storeResult(call, wanted, rows, wanted.destinationKey);
+                storeResult(call, sortOptions, rows, sortOptions.destinationKey);
             }
         }
     }
@@ -120,16 +120,16 @@ public final class SortCommands implements Family {
 
     /// Replies with an array.
     void sortRo(Call call) {
-        var wanted = parseOptions(call, false);
-        try (var rows = loadSortedRows(call, wanted)) {
-            replyResult(call, wanted, rows);
+        var sortOptions = parseOptions(call, false);
+        try (var rows = loadSortedRows(call, sortOptions)) {
+            replyResult(call, sortOptions, rows);
         }
     }
 
     /// Finds the keys of SORT: the source, and the key after the last STORE.
-    private static boolean findSortKeys(Arguments call, KeyPositions into) {
-        into.add(1, KeyAccess.READS);
-        int store = 0;
+    private static boolean findSortKeys(Arguments call, KeyPositions keyPositions) {
+        keyPositions.add(1, KeyAccess.READS);
+        int destinationKeyIndex = 0;
         for (int i = 2; i < call.count(); i++) {
             var word = call.at(i);
             if (word.is("LIMIT")) {
@@ -137,53 +137,53 @@ public final class SortCommands implements Family {
             } else if (word.is("GET") || word.is("BY")) {
                 i++;
             } else if (word.is("STORE") && i + 1 < call.count()) {
-                store = ++i;
+                destinationKeyIndex = ++i;
             }
         }
-        if (store > 0) {
-            into.add(store, KeyAccess.REPLACES);
+        if (destinationKeyIndex > 0) {
+            keyPositions.add(destinationKeyIndex, KeyAccess.REPLACES);
         }
         return true;
     }
 
     /// SORT_RO has no option STORE: what follows the word is not a key, and the command replies with an error.
-    private static boolean findSortRoKey(Arguments call, KeyPositions into) {
-        into.add(1, KeyAccess.READS);
+    private static boolean findSortRoKey(Arguments call, KeyPositions keyPositions) {
+        keyPositions.add(1, KeyAccess.READS);
         return true;
     }
 
     private SortOptions parseOptions(Call call, boolean mayStore) {
         call.requireArgumentsFitHeap(2);
-        var wanted = new SortOptions();
+        var sortOptions = new SortOptions();
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("ASC")) {
-                wanted.isDescending = false;
+                sortOptions.isDescending = false;
             } else if (options.is("DESC")) {
-                wanted.isDescending = true;
+                sortOptions.isDescending = true;
             } else if (options.is("ALPHA")) {
-                wanted.isAlpha = true;
+                sortOptions.isAlpha = true;
             } else if (options.is("LIMIT") && options.hasArgumentsLeft(2)) {
-                wanted.limitOffset = options.nextLong();
-                wanted.limitCount = options.nextLong();
+                sortOptions.limitOffset = options.nextLong();
+                sortOptions.limitCount = options.nextLong();
             } else if (mayStore && options.is("STORE") && options.hasArgumentsLeft(1)) {
-                wanted.destinationKey = options.value();
+                sortOptions.destinationKey = options.value();
             } else if (options.is("BY") && options.hasArgumentsLeft(1)) {
-                wanted.byPattern = new SortPattern(options.value());
-                requireSameSlot(call, wanted.byPattern, "BY");
-                if (wanted.byPattern.hasStar()) {
+                sortOptions.byPattern = new SortPattern(options.value());
+                requireSameSlot(call, sortOptions.byPattern, "BY");
+                if (sortOptions.byPattern.hasStar()) {
                     requireReadAccessToAllKeys(call, "BY");
                 }
             } else if (options.is("GET") && options.hasArgumentsLeft(1)) {
-                var get = new SortPattern(options.value());
-                requireSameSlot(call, get, "GET");
+                var getPattern = new SortPattern(options.value());
+                requireSameSlot(call, getPattern, "GET");
                 requireReadAccessToAllKeys(call, "GET");
-                wanted.getPatterns.add(get);
+                sortOptions.getPatterns.add(getPattern);
             } else {
                 throw SYNTAX;
             }
         }
-        return wanted;
+        return sortOptions;
     }
 
     private void requireSameSlot(Call call, SortPattern pattern, String option) {
@@ -203,8 +203,8 @@ public final class SortCommands implements Family {
         }
     }
 
-    /// Sorts the elements, and sets in `wanted` which rows are within the limit.
-    private static SortRows loadSortedRows(Call call, SortOptions wanted) {
+    /// Sorts the elements, and sets in `sortOptions` which rows are within the limit.
+    private static SortRows loadSortedRows(Call call, SortOptions sortOptions) {
         var key = call.at(1);
         int type = call.keys().type(key);
         if (type != Type.NONE && type != Type.LIST && type != Type.SET && type != Type.SORTED_SET) {
@@ -212,24 +212,25 @@ public final class SortCommands implements Family {
         }
         // As in Redis, a set is sorted anyway if the result is stored or goes to a script: a set has no order to keep,
         // and such results must be the same on all nodes (sort.c).
-        boolean mustSort = wanted.keepsStoredOrder()
+        boolean mustSort = sortOptions.keepsStoredOrder()
                 && type == Type.SET
-                && (wanted.destinationKey != null || call.session().isScriptSession());
-        boolean keeps = wanted.keepsStoredOrder() && !mustSort;
-        var rows = new SortRows(wanted.isAlpha || mustSort, wanted.isDescending, call.memory()::requireRoomForBuffer);
-        boolean done = false;
+                && (sortOptions.destinationKey != null || call.session().isScriptSession());
+        boolean keepsStoredOrder = sortOptions.keepsStoredOrder() && !mustSort;
+        var rows = new SortRows(
+                sortOptions.isAlpha || mustSort, sortOptions.isDescending, call.memory()::requireRoomForBuffer);
+        boolean hasSucceeded = false;
         try {
-            loadElements(call, key, wanted.getPatterns.size(), rows);
-            if (!keeps) {
-                assignSortKeys(call, rows, mustSort ? null : wanted.byPattern, wanted.isAlpha || mustSort);
+            loadElements(call, key, sortOptions.getPatterns.size(), rows);
+            if (!keepsStoredOrder) {
+                assignSortKeys(call, rows, mustSort ? null : sortOptions.byPattern, sortOptions.isAlpha || mustSort);
                 rows.sort();
             }
-            wanted.isReversed = keeps && wanted.isDescending && type != Type.SET;
-            wanted.clampLimit(rows.count());
-            done = true;
+            sortOptions.isReversed = keepsStoredOrder && sortOptions.isDescending && type != Type.SET;
+            sortOptions.clampLimit(rows.rowCount());
+            hasSucceeded = true;
             return rows;
         } finally {
-            if (!done) {
+            if (!hasSucceeded) {
                 rows.close();
             }
         }
@@ -242,26 +243,26 @@ public final class SortCommands implements Family {
         }
         call.expectWork((long) (STEPS_PER_ELEMENT + getPatternCount) * elements.count());
         long patternBytes = call.argumentBytesFrom(2);
-        long bytes = 0;
+        long totalBytes = 0;
         while (elements.next()) {
-            bytes += (1L + getPatternCount) * elements.elementName().length()
+            totalBytes += (1L + getPatternCount) * elements.elementName().length()
                     + patternBytes; // each pattern makes a key of it
-            call.expectBytesCopied(bytes);
+            call.expectBytesCopied(totalBytes);
             rows.add(elements.elementName());
         }
     }
 
     /// Sets the value by which each row is sorted.
-    private static void assignSortKeys(Call call, SortRows rows, @Nullable SortPattern by, boolean alpha) {
-        if (alpha && by == null) {
+    private static void assignSortKeys(Call call, SortRows rows, @Nullable SortPattern byPattern, boolean isAlpha) {
+        if (isAlpha && byPattern == null) {
             return; // sorted by the elements themselves
         }
-        long bytes = 0;
-        for (int i = 0; i < rows.count(); i++) {
-            var text = by == null ? rows.element(i) : by.valueFor(call, rows, i);
-            bytes += text == null ? 0 : text.length();
-            call.expectBytesCopied(bytes);
-            if (alpha) {
+        long totalBytes = 0;
+        for (int i = 0; i < rows.rowCount(); i++) {
+            var text = byPattern == null ? rows.element(i) : byPattern.valueFor(call, rows, i);
+            totalBytes += text == null ? 0 : text.length();
+            call.expectBytesCopied(totalBytes);
+            if (isAlpha) {
                 rows.setSortText(i, text);
             } else {
                 rows.setSortScore(i, text == null ? 0 : parseScore(text));
@@ -282,25 +283,25 @@ public final class SortCommands implements Family {
 
     /// Passes on the requested values, in order; null for a missing one.
     private static void forEachResultValue(
-            Call call, SortOptions wanted, SortRows rows, Consumer<@Nullable Slice> consumer) {
-        for (int i = wanted.startRow; i < wanted.endRow; i++) {
-            int index = wanted.isReversed ? rows.count() - 1 - i : i;
-            if (wanted.getPatterns.isEmpty()) {
+            Call call, SortOptions sortOptions, SortRows rows, Consumer<@Nullable Slice> consumer) {
+        for (int i = sortOptions.startRow; i < sortOptions.endRow; i++) {
+            int index = sortOptions.isReversed ? rows.rowCount() - 1 - i : i;
+            if (sortOptions.getPatterns.isEmpty()) {
                 consumer.accept(rows.element(index));
             }
-            for (var get : wanted.getPatterns) {
-                consumer.accept(get.valueFor(call, rows, index));
+            for (var getPattern : sortOptions.getPatterns) {
+                consumer.accept(getPattern.valueFor(call, rows, index));
             }
         }
     }
 
-    private static void replyResult(Call call, SortOptions wanted, SortRows rows) {
-        long[] bytes = {0};
-        forEachResultValue(call, wanted, rows, value -> bytes[0] += value == null ? 0 : value.length());
-        call.expectReplySize(bytes[0], wanted.resultValueCount());
+    private static void replyResult(Call call, SortOptions sortOptions, SortRows rows) {
+        long[] totalBytes = {0};
+        forEachResultValue(call, sortOptions, rows, value -> totalBytes[0] += value == null ? 0 : value.length());
+        call.expectReplySize(totalBytes[0], sortOptions.resultValueCount());
         var reply = call.reply();
-        reply.array(wanted.resultValueCount());
-        forEachResultValue(call, wanted, rows, value -> {
+        reply.array(sortOptions.resultValueCount());
+        forEachResultValue(call, sortOptions, rows, value -> {
             if (value == null) {
                 reply.nil();
             } else {
@@ -311,24 +312,24 @@ public final class SortCommands implements Family {
 
     /// Stores the result as a list. The values are copied before the target key is replaced, because they may come from
     /// that key.
-    private static void storeResult(Call call, SortOptions wanted, SortRows rows, Slice target) {
+    private static void storeResult(Call call, SortOptions sortOptions, SortRows rows, Slice destinationKey) {
         try (var values = new SortRows(true, false, call.memory()::requireRoomForBuffer)) {
-            var none = new Slice();
-            forEachResultValue(call, wanted, rows, value -> {
-                values.add(value == null ? none : value);
+            var emptyValue = new Slice();
+            forEachResultValue(call, sortOptions, rows, value -> {
+                values.add(value == null ? emptyValue : value);
                 call.expectBytesCopied(values.elementBytes());
             });
-            call.reply().integer(values.count());
-            journalStoredResult(call, values, target);
+            call.reply().integer(values.rowCount());
+            journalStoredResult(call, values, destinationKey);
             call.memory().reserveOffHeap(values.elementBytes()); // for the list
-            if (values.count() == 0) {
-                call.keys().delete(target);
+            if (values.rowCount() == 0) {
+                call.keys().delete(destinationKey);
                 return;
             }
-            call.keys().deleteForOverwrite(target, Type.LIST);
+            call.keys().deleteForOverwrite(destinationKey, Type.LIST);
             var list = call.lists();
-            list.openForWrite(target);
-            for (int i = 0; i < values.count(); i++) {
+            list.openForWrite(destinationKey);
+            for (int i = 0; i < values.rowCount(); i++) {
                 list.push(false, values.element(i));
             }
             list.finishChanges(Event.SORTSTORE);
@@ -337,12 +338,12 @@ public final class SortCommands implements Family {
 
     /// Journals the result as DEL and RPUSH. Called before anything is changed, because the values may be too long for
     /// a record.
-    private static void journalStoredResult(Call call, SortRows values, Slice target) {
+    private static void journalStoredResult(Call call, SortRows values, Slice destinationKey) {
         call.journalAs(2).bulk(JournalKeywords.DEL);
-        call.journalRecord().bulk(target);
-        var journalled = new JournalledElements(call, JournalKeywords.RPUSH, target, values.count(), 1);
-        for (int i = 0; i < values.count(); i++) {
-            journalled.beginElement(values.element(i)).bulk(values.element(i));
+        call.journalRecord().bulk(destinationKey);
+        var rpushRecords = new JournalledElements(call, JournalKeywords.RPUSH, destinationKey, values.rowCount(), 1);
+        for (int i = 0; i < values.rowCount(); i++) {
+            rpushRecords.beginElement(values.element(i)).bulk(values.element(i));
         }
     }
 }

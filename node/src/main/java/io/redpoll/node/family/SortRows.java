@@ -41,8 +41,8 @@ final class SortRows implements AutoCloseable {
     private long elementBytes;
     private long rowsAddress;
     private int rowCapacity;
-    private int count;
-    private int chunkBytes = CHUNK_BYTES_MIN;
+    private int rowCount;
+    private int nextChunkBytes = CHUNK_BYTES_MIN;
     private long chunkFreeAddress;
     private long chunkFreeBytes;
     private long scratchAddress;
@@ -55,8 +55,8 @@ final class SortRows implements AutoCloseable {
         this.isDescending = isDescending;
     }
 
-    int count() {
-        return count;
+    int rowCount() {
+        return rowCount;
     }
 
     /// The total length of the elements.
@@ -66,9 +66,9 @@ final class SortRows implements AutoCloseable {
 
     /// The element of a row, valid until the next call.
     Slice element(int index) {
-        long row = rowAddress(index);
+        long rowAddress = rowAddress(index);
         return elementView.point(
-                Memory.getLong(row + ELEMENT_ADDRESS_OFFSET), Memory.getInt(row + ELEMENT_LENGTH_OFFSET));
+                Memory.getLong(rowAddress + ELEMENT_ADDRESS_OFFSET), Memory.getInt(rowAddress + ELEMENT_LENGTH_OFFSET));
     }
 
     /// The address of temporary memory, valid until the next call.
@@ -87,26 +87,26 @@ final class SortRows implements AutoCloseable {
     /// Adds a copy of an element. Its initial sort key is the element itself when sorting by text, and otherwise the
     /// score 0.
     void add(Slice element) {
-        if (count == rowCapacity) {
+        if (rowCount == rowCapacity) {
             growRowCapacity();
         }
-        long row = rowAddress(count++);
+        long rowAddress = rowAddress(rowCount++);
         elementBytes += element.length();
-        Memory.putLong(row + ELEMENT_ADDRESS_OFFSET, copyIntoChunk(element));
-        Memory.putInt(row + ELEMENT_LENGTH_OFFSET, element.length());
+        Memory.putLong(rowAddress + ELEMENT_ADDRESS_OFFSET, copyIntoChunk(element));
+        Memory.putInt(rowAddress + ELEMENT_LENGTH_OFFSET, element.length());
         if (sortsByText) {
-            writeTextSortKey(row, Memory.getLong(row + ELEMENT_ADDRESS_OFFSET), element.length());
+            writeTextSortKey(rowAddress, Memory.getLong(rowAddress + ELEMENT_ADDRESS_OFFSET), element.length());
         } else {
-            Memory.putLong(row + SORT_KEY_OFFSET, Double.doubleToRawLongBits(0));
+            Memory.putLong(rowAddress + SORT_KEY_OFFSET, Double.doubleToRawLongBits(0));
         }
     }
 
     private void growRowCapacity() {
-        int larger = Math.max(ROW_CAPACITY_MIN, Math.multiplyExact(rowCapacity, 2));
-        long grown = allocate((long) larger * ROW_BYTES);
-        Memory.copy(rowsAddress, grown, (long) count * ROW_BYTES);
-        rowsAddress = grown;
-        rowCapacity = larger;
+        int newCapacity = Math.max(ROW_CAPACITY_MIN, Math.multiplyExact(rowCapacity, 2));
+        long newRowsAddress = allocate((long) newCapacity * ROW_BYTES);
+        Memory.copy(rowsAddress, newRowsAddress, (long) rowCount * ROW_BYTES);
+        rowsAddress = newRowsAddress;
+        rowCapacity = newCapacity;
     }
 
     private long allocate(long bytes) {
@@ -120,15 +120,15 @@ final class SortRows implements AutoCloseable {
     private long copyIntoChunk(Slice bytes) {
         int length = bytes.length();
         if (length > chunkFreeBytes || chunkFreeAddress == 0) {
-            chunkFreeBytes = Math.max(chunkBytes, length);
+            chunkFreeBytes = Math.max(nextChunkBytes, length);
             chunkFreeAddress = allocate(chunkFreeBytes);
-            chunkBytes = Math.min(CHUNK_BYTES_MAX, chunkBytes * 2);
+            nextChunkBytes = Math.min(CHUNK_BYTES_MAX, nextChunkBytes * 2);
         }
-        long copy = chunkFreeAddress;
-        Memory.copy(bytes.address(), copy, length);
+        long copyAddress = chunkFreeAddress;
+        Memory.copy(bytes.address(), copyAddress, length);
         chunkFreeAddress += length;
         chunkFreeBytes -= length;
-        return copy;
+        return copyAddress;
     }
 
     /// Sets the score by which a row is sorted.
@@ -145,108 +145,116 @@ final class SortRows implements AutoCloseable {
         }
     }
 
-    private static void writeTextSortKey(long row, long textAddress, int length) {
+    private static void writeTextSortKey(long rowAddress, long textAddress, int length) {
         long prefix = 0;
         for (int i = 0; i < Long.BYTES; i++) {
             prefix = prefix << 8 | (i < length ? Memory.getByte(textAddress + i) & 0xff : 0);
         }
-        Memory.putLong(row + SORT_KEY_OFFSET, prefix);
-        Memory.putLong(row + TEXT_ADDRESS_OFFSET, textAddress);
-        Memory.putInt(row + TEXT_LENGTH_OFFSET, length);
+        Memory.putLong(rowAddress + SORT_KEY_OFFSET, prefix);
+        Memory.putLong(rowAddress + TEXT_ADDRESS_OFFSET, textAddress);
+        Memory.putInt(rowAddress + TEXT_LENGTH_OFFSET, length);
     }
 
     /// Sorts the rows. The sort is stable.
     void sort() {
-        for (int from = 0; from < count; from += INSERTION_SORT_ROWS_MAX) {
-            insertionSort(from, Math.min(count, from + INSERTION_SORT_ROWS_MAX));
+        for (int fromRow = 0; fromRow < rowCount; fromRow += INSERTION_SORT_ROWS_MAX) {
+            insertionSort(fromRow, Math.min(rowCount, fromRow + INSERTION_SORT_ROWS_MAX));
         }
-        if (count <= INSERTION_SORT_ROWS_MAX) {
+        if (rowCount <= INSERTION_SORT_ROWS_MAX) {
             return;
         }
-        long other = allocate((long) count * ROW_BYTES);
-        for (long width = INSERTION_SORT_ROWS_MAX; width < count; width *= 2) {
-            for (long from = 0; from < count; from += 2 * width) {
-                mergeRuns(from, Math.min(count, from + width), Math.min(count, from + 2 * width), other);
+        long spareRowsAddress = allocate((long) rowCount * ROW_BYTES);
+        for (long runLength = INSERTION_SORT_ROWS_MAX; runLength < rowCount; runLength *= 2) {
+            for (long fromRow = 0; fromRow < rowCount; fromRow += 2 * runLength) {
+                mergeRuns(
+                        fromRow,
+                        Math.min(rowCount, fromRow + runLength),
+                        Math.min(rowCount, fromRow + 2 * runLength),
+                        spareRowsAddress);
             }
-            long merged = other;
-            other = rowsAddress;
-            rowsAddress = merged;
+            long mergedRowsAddress = spareRowsAddress;
+            spareRowsAddress = rowsAddress;
+            rowsAddress = mergedRowsAddress;
         }
     }
 
-    private void insertionSort(int from, int to) {
-        long spare = spareRowAddress();
-        for (int i = from + 1; i < to; i++) {
-            Memory.copy(rowAddress(i), spare, ROW_BYTES);
-            int at = i;
-            while (at > from && compareRows(rowAddress(at - 1), spare) > 0) {
-                Memory.copy(rowAddress(at - 1), rowAddress(at), ROW_BYTES);
-                at--;
+    private void insertionSort(int fromRow, int toRow) {
+        long spareAddress = spareRowAddress();
+        for (int i = fromRow + 1; i < toRow; i++) {
+            Memory.copy(rowAddress(i), spareAddress, ROW_BYTES);
+            int insertIndex = i;
+            while (insertIndex > fromRow && compareRows(rowAddress(insertIndex - 1), spareAddress) > 0) {
+                Memory.copy(rowAddress(insertIndex - 1), rowAddress(insertIndex), ROW_BYTES);
+                insertIndex--;
             }
-            Memory.copy(spare, rowAddress(at), ROW_BYTES);
+            Memory.copy(spareAddress, rowAddress(insertIndex), ROW_BYTES);
         }
     }
 
     /// The address of free space for one row, after the last row.
     private long spareRowAddress() {
-        if (count == rowCapacity) {
+        if (rowCount == rowCapacity) {
             growRowCapacity();
         }
-        return rowAddress(count);
+        return rowAddress(rowCount);
     }
 
-    private void mergeRuns(long from, long middle, long to, long targetAddress) {
-        long left = rowsAddress + from * ROW_BYTES;
-        long right = rowsAddress + middle * ROW_BYTES;
-        long leftEnd = right;
-        long rightEnd = rowsAddress + to * ROW_BYTES;
-        long at = targetAddress + from * ROW_BYTES;
-        while (left < leftEnd && right < rightEnd) {
-            if (compareRows(left, right) <= 0) {
-                Memory.copy(left, at, ROW_BYTES);
-                left += ROW_BYTES;
+    private void mergeRuns(long fromRow, long middle, long toRow, long targetAddress) {
+        long leftAddress = rowsAddress + fromRow * ROW_BYTES;
+        long rightAddress = rowsAddress + middle * ROW_BYTES;
+        long leftEndAddress = rightAddress;
+        long rightEndAddress = rowsAddress + toRow * ROW_BYTES;
+        long writeAddress = targetAddress + fromRow * ROW_BYTES;
+        while (leftAddress < leftEndAddress && rightAddress < rightEndAddress) {
+            if (compareRows(leftAddress, rightAddress) <= 0) {
+                Memory.copy(leftAddress, writeAddress, ROW_BYTES);
+                leftAddress += ROW_BYTES;
             } else {
-                Memory.copy(right, at, ROW_BYTES);
-                right += ROW_BYTES;
+                Memory.copy(rightAddress, writeAddress, ROW_BYTES);
+                rightAddress += ROW_BYTES;
             }
-            at += ROW_BYTES;
+            writeAddress += ROW_BYTES;
         }
-        Memory.copy(left, at, leftEnd - left);
-        Memory.copy(right, at + leftEnd - left, rightEnd - right);
+        Memory.copy(leftAddress, writeAddress, leftEndAddress - leftAddress);
+        Memory.copy(rightAddress, writeAddress + leftEndAddress - leftAddress, rightEndAddress - rightAddress);
     }
 
-    private int compareRows(long one, long other) {
-        int order = sortsByText ? compareTexts(one, other) : compareScores(one, other);
+    private int compareRows(long rowAddress, long otherRowAddress) {
+        int order =
+                sortsByText ? compareTexts(rowAddress, otherRowAddress) : compareScores(rowAddress, otherRowAddress);
         return isDescending ? -order : order;
     }
 
-    private static int compareTexts(long one, long other) {
-        int order =
-                Long.compareUnsigned(Memory.getLong(one + SORT_KEY_OFFSET), Memory.getLong(other + SORT_KEY_OFFSET));
+    private static int compareTexts(long rowAddress, long otherRowAddress) {
+        int order = Long.compareUnsigned(
+                Memory.getLong(rowAddress + SORT_KEY_OFFSET), Memory.getLong(otherRowAddress + SORT_KEY_OFFSET));
         if (order != 0) {
             return order;
         }
-        long text = Memory.getLong(one + TEXT_ADDRESS_OFFSET);
-        long otherText = Memory.getLong(other + TEXT_ADDRESS_OFFSET);
-        if (text == 0 || otherText == 0) {
-            return Boolean.compare(text != 0, otherText != 0);
+        long textAddress = Memory.getLong(rowAddress + TEXT_ADDRESS_OFFSET);
+        long otherTextAddress = Memory.getLong(otherRowAddress + TEXT_ADDRESS_OFFSET);
+        if (textAddress == 0 || otherTextAddress == 0) {
+            return Boolean.compare(textAddress != 0, otherTextAddress != 0);
         }
         return Memory.compare(
-                text, Memory.getInt(one + TEXT_LENGTH_OFFSET), otherText, Memory.getInt(other + TEXT_LENGTH_OFFSET));
+                textAddress,
+                Memory.getInt(rowAddress + TEXT_LENGTH_OFFSET),
+                otherTextAddress,
+                Memory.getInt(otherRowAddress + TEXT_LENGTH_OFFSET));
     }
 
     /// Compares two rows by score, and by element if their scores are equal.
-    private static int compareScores(long one, long other) {
+    private static int compareScores(long rowAddress, long otherRowAddress) {
         int order = Double.compare(
-                Double.longBitsToDouble(Memory.getLong(one + SORT_KEY_OFFSET)),
-                Double.longBitsToDouble(Memory.getLong(other + SORT_KEY_OFFSET)));
+                Double.longBitsToDouble(Memory.getLong(rowAddress + SORT_KEY_OFFSET)),
+                Double.longBitsToDouble(Memory.getLong(otherRowAddress + SORT_KEY_OFFSET)));
         return order != 0
                 ? order
                 : Memory.compare(
-                        Memory.getLong(one + ELEMENT_ADDRESS_OFFSET),
-                        Memory.getInt(one + ELEMENT_LENGTH_OFFSET),
-                        Memory.getLong(other + ELEMENT_ADDRESS_OFFSET),
-                        Memory.getInt(other + ELEMENT_LENGTH_OFFSET));
+                        Memory.getLong(rowAddress + ELEMENT_ADDRESS_OFFSET),
+                        Memory.getInt(rowAddress + ELEMENT_LENGTH_OFFSET),
+                        Memory.getLong(otherRowAddress + ELEMENT_ADDRESS_OFFSET),
+                        Memory.getInt(otherRowAddress + ELEMENT_LENGTH_OFFSET));
     }
 
     @Override

@@ -51,7 +51,7 @@ public final class SortedSetAlgebraCommands implements Family {
     private static final class AlgebraOptions {
         final Operation operation;
         final ScoredSources sources;
-        final int[] sourceOrder;
+        final int[] orderedSourceIndexes;
         double[] weights = {};
         Aggregate aggregate = Aggregate.SUM;
         boolean withScores;
@@ -59,26 +59,27 @@ public final class SortedSetAlgebraCommands implements Family {
         private long processedBytes;
 
         /// @param numkeysIndex index of the argument with the number of keys
-        AlgebraOptions(Call call, Operation operation, int numkeysIndex, boolean isStored) {
+        AlgebraOptions(Call call, Operation operation, int numkeysIndex, boolean storesResult) {
             this.call = call;
             this.operation = operation;
-            int keys = parseNumkeys(call, numkeysIndex);
-            sources = openSources(call, numkeysIndex + 1, keys, isStored);
-            var options = call.optionsFrom(numkeysIndex + keys + 1);
+            int keyCount = parseNumkeys(call, numkeysIndex);
+            sources = openSources(call, numkeysIndex + 1, keyCount, storesResult);
+            var options = call.optionsFrom(numkeysIndex + keyCount + 1);
             while (options.next()) {
-                if (operation != Operation.DIFF && options.is("WEIGHTS") && options.hasArgumentsLeft(keys)) {
-                    weights = parseWeights(options, keys);
+                if (operation != Operation.DIFF && options.is("WEIGHTS") && options.hasArgumentsLeft(keyCount)) {
+                    weights = parseWeights(options, keyCount);
                 } else if (operation != Operation.DIFF && options.is("AGGREGATE") && options.hasArgumentsLeft(1)) {
                     aggregate = parseAggregate(options);
-                } else if (!isStored && options.is("WITHSCORES")) {
+                } else if (!storesResult && options.is("WITHSCORES")) {
                     withScores = true;
                 } else {
                     throw SYNTAX;
                 }
             }
-            var numbers = IntStream.range(0, keys);
-            sourceOrder = operation == Operation.DIFF ? numbers.toArray() : sortSourcesBySize(numbers);
-            call.expectWork(STEPS_PER_MEMBER * membersToVisit());
+            var sourceIndexes = IntStream.range(0, keyCount);
+            orderedSourceIndexes =
+                    operation == Operation.DIFF ? sourceIndexes.toArray() : sortSourcesBySize(sourceIndexes);
+            call.expectWork(STEPS_PER_MEMBER * countMembersToVisit());
         }
 
         /// Orders the sets from the smallest to the largest, as Redis does, because the order of additions changes the
@@ -91,10 +92,12 @@ public final class SortedSetAlgebraCommands implements Family {
                     .toArray();
         }
 
-        private long membersToVisit() {
+        private long countMembersToVisit() {
             return operation == Operation.UNION
-                    ? Arrays.stream(sourceOrder).mapToLong(sources::memberCount).sum()
-                    : (long) sourceOrder.length * sources.memberCount(sourceOrder[0]);
+                    ? Arrays.stream(orderedSourceIndexes)
+                            .mapToLong(sources::memberCount)
+                            .sum()
+                    : (long) orderedSourceIndexes.length * sources.memberCount(orderedSourceIndexes[0]);
         }
 
         private static double[] parseWeights(Options options, int keyCount) {
@@ -124,40 +127,40 @@ public final class SortedSetAlgebraCommands implements Family {
         /// Computes the members of the result and their scores.
         void computeInto(ScoredResult result) {
             switch (operation) {
-                case UNION -> unite(result);
-                case INTER -> intersect(result);
+                case UNION -> computeUnion(result);
+                case INTER -> computeIntersection(result);
                 case DIFF ->
                     sources.visitDifference(call::expectBytesCopied, member -> result.put(member, sources.score()));
             }
             result.sort();
         }
 
-        private void unite(ScoredResult result) {
-            for (int number : sourceOrder) {
-                sources.beginIteration(number);
+        private void computeUnion(ScoredResult result) {
+            for (int sourceIndex : orderedSourceIndexes) {
+                sources.beginIteration(sourceIndex);
                 while (sources.next()) {
                     var member = currentMember();
-                    double score = weightedScore(number, sources.score());
-                    double before = result.score(member);
-                    result.put(member, Double.isNaN(before) ? score : aggregateScores(before, score));
+                    double score = weightedScore(sourceIndex, sources.score());
+                    double scoreSoFar = result.score(member);
+                    result.put(member, Double.isNaN(scoreSoFar) ? score : aggregateScores(scoreSoFar, score));
                 }
             }
         }
 
-        private void intersect(ScoredResult result) {
-            sources.beginIteration(sourceOrder[0]);
+        private void computeIntersection(ScoredResult result) {
+            sources.beginIteration(orderedSourceIndexes[0]);
             while (sources.next()) {
                 var member = currentMember();
-                double score = weightedScore(sourceOrder[0], sources.score());
+                double score = weightedScore(orderedSourceIndexes[0], sources.score());
                 int i = 1;
-                for (; i < sourceOrder.length; i++) {
-                    double other = sources.score(sourceOrder[i], member);
-                    if (Double.isNaN(other)) {
+                for (; i < orderedSourceIndexes.length; i++) {
+                    double otherScore = sources.score(orderedSourceIndexes[i], member);
+                    if (Double.isNaN(otherScore)) {
                         break;
                     }
-                    score = aggregateScores(score, weightedScore(sourceOrder[i], other));
+                    score = aggregateScores(score, weightedScore(orderedSourceIndexes[i], otherScore));
                 }
-                if (i == sourceOrder.length) {
+                if (i == orderedSourceIndexes.length) {
                     result.put(member, score);
                 }
             }
@@ -166,7 +169,7 @@ public final class SortedSetAlgebraCommands implements Family {
         /// The current member of the iteration.
         private Slice currentMember() {
             var member = sources.member();
-            processedBytes += (long) sourceOrder.length * member.length();
+            processedBytes += (long) orderedSourceIndexes.length * member.length();
             call.expectBytesCopied(processedBytes);
             return member;
         }
@@ -192,43 +195,43 @@ public final class SortedSetAlgebraCommands implements Family {
 
     /// As in Redis: the number of keys is checked first, then the keys, then the options.
     private static int parseNumkeys(Call call, int index) {
-        var number = call.at(index);
-        if (!number.isLong()) {
+        var numkeys = call.at(index);
+        if (!numkeys.isLong()) {
             throw NOT_AN_INTEGER;
         }
-        long keys = number.toLong();
-        if (keys < 1) {
+        long keyCount = numkeys.toLong();
+        if (keyCount < 1) {
             throw CommandException.error("at least 1 input key is needed for '" + call.command().name + "' command");
         }
-        if (keys > call.count() - index - 1) {
+        if (keyCount > call.count() - index - 1) {
             throw SYNTAX;
         }
-        return (int) keys;
+        return (int) keyCount;
     }
 
-    private static ScoredSources openSources(Call call, int firstKey, int keyCount, boolean isStored) {
+    private static ScoredSources openSources(Call call, int firstKeyIndex, int keyCount, boolean storesResult) {
         var sources = call.sortedSets().beginSources();
         for (int i = 0; i < keyCount; i++) {
-            sources.addSource(call.at(firstKey + i), isStored);
+            sources.addSource(call.at(firstKeyIndex + i), storesResult);
         }
         return sources;
     }
 
     private static void computeAndReply(Call call, Operation operation) {
-        var wanted = new AlgebraOptions(call, operation, 1, false);
+        var algebraOptions = new AlgebraOptions(call, operation, 1, false);
         try (var result = call.sortedSets().beginResult()) {
-            wanted.computeInto(result);
-            Score.beginMembersReply(call, result.count(), wanted.withScores);
+            algebraOptions.computeInto(result);
+            Score.beginMembersReply(call, result.count(), algebraOptions.withScores);
             while (result.next()) {
-                Score.replyMember(call, result.member(), result.score(), wanted.withScores);
+                Score.replyMember(call, result.member(), result.score(), algebraOptions.withScores);
             }
         }
     }
 
     private static void computeAndStore(Call call, Operation operation, Event event) {
-        var wanted = new AlgebraOptions(call, operation, 2, true);
+        var algebraOptions = new AlgebraOptions(call, operation, 2, true);
         try (var result = call.sortedSets().beginResult()) {
-            wanted.computeInto(result);
+            algebraOptions.computeInto(result);
             call.reply().integer(result.storeAt(call.at(1), event));
         }
     }
@@ -308,24 +311,26 @@ public final class SortedSetAlgebraCommands implements Family {
 
     /// Replies with the number of members, at most the limit unless that is 0.
     void zintercard(Call call) {
-        int keys = parseNumkeys(call, 1);
-        var sources = openSources(call, 2, keys, false);
-        long limit = parseLimit(call, keys + 2);
-        int smallest = 0;
-        for (int i = 1; i < keys; i++) {
-            smallest = sources.memberCount(i) < sources.memberCount(smallest) ? i : smallest;
+        int keyCount = parseNumkeys(call, 1);
+        var sources = openSources(call, 2, keyCount, false);
+        long limit = parseLimit(call, keyCount + 2);
+        int smallestSourceIndex = 0;
+        for (int i = 1; i < keyCount; i++) {
+            smallestSourceIndex =
+                    sources.memberCount(i) < sources.memberCount(smallestSourceIndex) ? i : smallestSourceIndex;
         }
-        call.expectWork((long) keys * sources.memberCount(smallest));
-        call.expectWorkOnValue(call.at(2 + smallest), Math.max(1, BYTES_HASHED_PER_STEP / keys)); // members may be long
+        call.expectWork((long) keyCount * sources.memberCount(smallestSourceIndex));
+        call.expectWorkOnValue(
+                call.at(2 + smallestSourceIndex), Math.max(1, BYTES_HASHED_PER_STEP / keyCount)); // members may be long
         long count = 0;
-        sources.beginIteration(smallest);
+        sources.beginIteration(smallestSourceIndex);
         while ((limit == 0 || count < limit) && sources.next()) {
             var member = sources.member();
             int i = 0;
-            while (i < keys && (i == smallest || !Double.isNaN(sources.score(i, member)))) {
+            while (i < keyCount && (i == smallestSourceIndex || !Double.isNaN(sources.score(i, member)))) {
                 i++;
             }
-            count += i == keys ? 1 : 0;
+            count += i == keyCount ? 1 : 0;
         }
         call.reply().integer(count);
     }

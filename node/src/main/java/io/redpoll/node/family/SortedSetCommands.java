@@ -21,12 +21,12 @@ import io.redpoll.platform.bytes.Slice;
 /// Sorted sets: members in the order of their scores. Commands that add, count, remove and look up members.
 public final class SortedSetCommands implements Family {
     // The options of ZADD, as bits of one number.
-    private static final int NX = 1;
-    private static final int XX = 1 << 1;
-    private static final int GT = 1 << 2;
-    private static final int LT = 1 << 3;
-    private static final int CH = 1 << 4;
-    private static final int INCR = 1 << 5;
+    private static final int FLAG_NX = 1;
+    private static final int FLAG_XX = 1 << 1;
+    private static final int FLAG_GT = 1 << 2;
+    private static final int FLAG_LT = 1 << 3;
+    private static final int FLAG_CH = 1 << 4;
+    private static final int FLAG_INCR = 1 << 5;
 
     @Override
     public Group group() {
@@ -43,24 +43,24 @@ public final class SortedSetCommands implements Family {
     /// new score, or nil if a condition did not hold.
     void zadd(Call call) {
         int flags = 0;
-        int at = 2;
-        for (int flag = parseZaddFlag(call, at); flag != 0; flag = parseZaddFlag(call, at)) {
+        int firstScoreIndex = 2;
+        for (int flag = parseZaddFlag(call, firstScoreIndex); flag != 0; flag = parseZaddFlag(call, firstScoreIndex)) {
             flags |= flag;
-            at++;
+            firstScoreIndex++;
         }
-        int words = call.count() - at;
-        if (words <= 0 || words % 2 != 0) {
+        int pairArgumentCount = call.count() - firstScoreIndex;
+        if (pairArgumentCount <= 0 || pairArgumentCount % 2 != 0) {
             throw SYNTAX;
         }
-        checkZaddFlags(flags, words);
-        if ((flags & INCR) != 0) {
-            incrementScore(call, flags, Score.parseAt(call, at), call.at(at + 1));
+        checkZaddFlags(flags, pairArgumentCount);
+        if ((flags & FLAG_INCR) != 0) {
+            incrementScore(call, flags, Score.parseAt(call, firstScoreIndex), call.at(firstScoreIndex + 1));
             return;
         }
-        for (int i = at; i < call.count(); i += 2) {
+        for (int i = firstScoreIndex; i < call.count(); i += 2) {
             Score.parseAt(call, i);
         }
-        addMembers(call, flags, at);
+        addMembers(call, flags, firstScoreIndex);
     }
 
     private static int parseZaddFlag(Call call, int index) {
@@ -69,67 +69,69 @@ public final class SortedSetCommands implements Family {
         }
         var word = call.at(index);
         if (word.is("NX")) {
-            return NX;
+            return FLAG_NX;
         } else if (word.is("XX")) {
-            return XX;
+            return FLAG_XX;
         } else if (word.is("GT")) {
-            return GT;
+            return FLAG_GT;
         } else if (word.is("LT")) {
-            return LT;
+            return FLAG_LT;
         } else if (word.is("CH")) {
-            return CH;
+            return FLAG_CH;
         }
-        return word.is("INCR") ? INCR : 0;
+        return word.is("INCR") ? FLAG_INCR : 0;
     }
 
     private static void checkZaddFlags(int flags, int argumentCount) {
-        if ((flags & NX) != 0 && (flags & XX) != 0) {
+        if ((flags & FLAG_NX) != 0 && (flags & FLAG_XX) != 0) {
             throw NX_XX_CONFLICT;
         }
-        if (Integer.bitCount(flags & (GT | LT | NX)) > 1) {
+        if (Integer.bitCount(flags & (FLAG_GT | FLAG_LT | FLAG_NX)) > 1) {
             throw GT_LT_NX_CONFLICT;
         }
-        if ((flags & INCR) != 0 && argumentCount > 2) {
+        if ((flags & FLAG_INCR) != 0 && argumentCount > 2) {
             throw INCR_NEEDS_SINGLE_PAIR;
         }
     }
 
-    private static void addMembers(Call call, int flags, int from) {
-        var set = call.sortedSets();
-        set.openForWrite(call.at(1));
-        int added = 0;
-        int updated = 0;
-        for (int i = from; i < call.count(); i += 2) {
+    private static void addMembers(Call call, int flags, int firstScoreIndex) {
+        var sortedSet = call.sortedSets();
+        sortedSet.openForWrite(call.at(1));
+        int addedCount = 0;
+        int updatedCount = 0;
+        for (int i = firstScoreIndex; i < call.count(); i += 2) {
             double score = Score.parseAt(call, i);
             var member = call.at(i + 1);
-            double before = set.score(member);
+            double before = sortedSet.score(member);
             if (!allows(flags, before, score)) {
                 continue;
             }
             if (Double.isNaN(before)) {
-                added++;
-                set.put(member, score);
+                addedCount++;
+                sortedSet.put(member, score);
             } else if (score != before) {
-                updated++;
-                set.put(member, score);
+                updatedCount++;
+                sortedSet.put(member, score);
             }
         }
-        set.finishChanges(Event.ZADD);
-        call.reply().integer((flags & CH) != 0 ? added + updated : added);
+        sortedSet.finishChanges(Event.ZADD);
+        call.reply().integer((flags & FLAG_CH) != 0 ? addedCount + updatedCount : addedCount);
     }
 
     /// Whether the conditions allow a change of a score. The old score is NaN if there is no such member.
     private static boolean allows(int flags, double before, double after) {
         if (Double.isNaN(before)) {
-            return (flags & XX) == 0;
+            return (flags & FLAG_XX) == 0;
         }
-        return (flags & NX) == 0 && !((flags & GT) != 0 && after <= before) && !((flags & LT) != 0 && after >= before);
+        return (flags & FLAG_NX) == 0
+                && !((flags & FLAG_GT) != 0 && after <= before)
+                && !((flags & FLAG_LT) != 0 && after >= before);
     }
 
     private static void incrementScore(Call call, int flags, double by, Slice member) {
-        var set = call.sortedSets();
-        set.openForWrite(call.at(1));
-        double before = set.score(member);
+        var sortedSet = call.sortedSets();
+        sortedSet.openForWrite(call.at(1));
+        double before = sortedSet.score(member);
         double after = Double.isNaN(before) ? by : before + by;
         if (Double.isNaN(after)) {
             throw RESULTING_SCORE_IS_NAN;
@@ -139,9 +141,9 @@ public final class SortedSetCommands implements Family {
             return;
         }
         if (after != before) {
-            set.put(member, after);
+            sortedSet.put(member, after);
         }
-        set.finishChanges(Event.ZINCR);
+        sortedSet.finishChanges(Event.ZINCR);
         call.reply().real(after);
     }
 
@@ -153,7 +155,7 @@ public final class SortedSetCommands implements Family {
 
     /// Replies with the new score.
     void zincrby(Call call) {
-        incrementScore(call, INCR, Score.parseAt(call, 2), call.at(3));
+        incrementScore(call, FLAG_INCR, Score.parseAt(call, 2), call.at(3));
     }
 
     final Command zrem = writes("zrem key member [member ...]", FAST)
@@ -164,16 +166,16 @@ public final class SortedSetCommands implements Family {
 
     /// Replies with the number of members that were removed.
     void zrem(Call call) {
-        var set = call.sortedSets();
-        set.openForWrite(call.at(1));
-        int removed = 0;
+        var sortedSet = call.sortedSets();
+        sortedSet.openForWrite(call.at(1));
+        int removedCount = 0;
         for (int i = 2; i < call.count(); i++) {
-            if (set.remove(call.at(i))) {
-                removed++;
+            if (sortedSet.remove(call.at(i))) {
+                removedCount++;
             }
         }
-        set.finishChanges(Event.ZREM);
-        call.reply().integer(removed);
+        sortedSet.finishChanges(Event.ZREM);
+        call.reply().integer(removedCount);
     }
 
     final Command zcard = reads("zcard key", FAST)
@@ -184,9 +186,9 @@ public final class SortedSetCommands implements Family {
 
     /// Replies with the number, 0 if there is no key.
     void zcard(Call call) {
-        var set = call.sortedSets();
-        set.open(call.at(1));
-        call.reply().integer(set.count());
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
+        call.reply().integer(sortedSet.count());
     }
 
     final Command zscore = reads("zscore key member", FAST)
@@ -196,9 +198,9 @@ public final class SortedSetCommands implements Family {
 
     /// Replies with the score, or nil if there is no such member or no key.
     void zscore(Call call) {
-        var set = call.sortedSets();
-        set.open(call.at(1));
-        replyScore(call, set.score(call.at(2)));
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
+        replyScore(call, sortedSet.score(call.at(2)));
     }
 
     private static void replyScore(Call call, double score) {
@@ -216,11 +218,11 @@ public final class SortedSetCommands implements Family {
 
     /// Replies with an array: for each member its score or nil.
     void zmscore(Call call) {
-        var set = call.sortedSets();
-        set.open(call.at(1));
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            replyScore(call, set.score(call.at(i)));
+            replyScore(call, sortedSet.score(call.at(i)));
         }
     }
 
@@ -249,9 +251,9 @@ public final class SortedSetCommands implements Family {
         if (call.count() > 4 || (withScore && !call.at(3).is("WITHSCORE"))) {
             throw SYNTAX;
         }
-        var set = call.sortedSets();
-        set.open(call.at(1));
-        long rank = set.rank(call.at(2));
+        var sortedSet = call.sortedSets();
+        sortedSet.open(call.at(1));
+        long rank = sortedSet.rank(call.at(2));
         if (rank < 0) {
             if (withScore) {
                 call.reply().nilArray();
@@ -263,9 +265,9 @@ public final class SortedSetCommands implements Family {
         if (withScore) {
             call.reply().array(2);
         }
-        call.reply().integer(fromEnd ? set.count() - 1 - rank : rank);
+        call.reply().integer(fromEnd ? sortedSet.count() - 1 - rank : rank);
         if (withScore) {
-            call.reply().real(set.score(call.at(2)));
+            call.reply().real(sortedSet.score(call.at(2)));
         }
     }
 
@@ -278,24 +280,24 @@ public final class SortedSetCommands implements Family {
     /// Replies with the next cursor, 0 at the end, and a flat array of members and scores; with NOSCORES of members
     /// alone.
     void zscan(Call call) {
-        var set = call.sortedSets();
+        var sortedSet = call.sortedSets();
         ScanOptions.parseCursor(call.at(2));
-        if (!set.open(call.at(1))) {
+        if (!sortedSet.open(call.at(1))) {
             ElementsReply.replyEmpty(call);
             return;
         }
         var withScores = new boolean[] {true};
-        var options = ScanOptions.parse(call, 2, others -> {
-            boolean is = others.is("NOSCORES");
-            withScores[0] &= !is;
-            return is;
+        var options = ScanOptions.parse(call, 2, option -> {
+            boolean isNoScores = option.is("NOSCORES");
+            withScores[0] &= !isNoScores;
+            return isNoScores;
         });
         var reply = new ElementsReply(call, options);
-        reply.finishWithCursor(set.scan(options.cursor(), options.count(), (member, score) -> {
+        reply.finishWithCursor(sortedSet.scan(options.cursor(), options.count(), (member, score) -> {
             if (withScores[0]) {
-                reply.add(member, score);
+                reply.addIfMatches(member, score);
             } else {
-                reply.add(member);
+                reply.addIfMatches(member);
             }
         }));
     }

@@ -67,37 +67,37 @@ public final class SortedSetPopCommands implements Family {
         }
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
-        int popped = (int) Math.min(count, set.count());
-        expectPopWorkAndReplySize(call, set, popped, popsMax);
-        boolean inPairs = isCounted && call.reply().protocol() == 3;
-        call.reply().array(inPairs ? popped : 2 * popped);
-        popAndReply(call, set, popped, popsMax, inPairs);
+        int popCount = (int) Math.min(count, set.count());
+        expectPopWorkAndReplySize(call, set, popCount, popsMax);
+        boolean repliesInPairs = isCounted && call.reply().protocol() == 3;
+        call.reply().array(repliesInPairs ? popCount : 2 * popCount);
+        popAndReply(call, set, popCount, popsMax, repliesInPairs);
     }
 
     static void expectPopWorkAndReplySize(Call call, SortedSets set, int popCount, boolean popsMax) {
         call.expectWork((long) STEPS_PER_POPPED_MEMBER * popCount);
         set.beginIteration(popsMax ? set.count() - 1 : 0, popsMax);
-        long bytes = 0;
+        long replyBytes = 0;
         for (int i = 0; i < popCount && set.next(); i++) {
-            bytes += set.member().length();
+            replyBytes += set.member().length();
         }
-        call.expectReplySize(bytes, 2L * popCount);
+        call.expectReplySize(replyBytes, 2L * popCount);
     }
 
     /// Replies with members from one end of the opened set, and removes them.
     ///
-    /// @param inPairs whether each is an array with its score
-    static void popAndReply(Call call, SortedSets set, int popCount, boolean popsMax, boolean inPairs) {
-        long count = set.count();
-        set.beginIteration(popsMax ? count - 1 : 0, popsMax);
+    /// @param repliesInPairs whether each is an array with its score
+    static void popAndReply(Call call, SortedSets set, int popCount, boolean popsMax, boolean repliesInPairs) {
+        long memberCount = set.count();
+        set.beginIteration(popsMax ? memberCount - 1 : 0, popsMax);
         for (int i = 0; i < popCount && set.next(); i++) {
-            if (inPairs) {
+            if (repliesInPairs) {
                 call.reply().array(2);
             }
             call.reply().bulk(set.member());
             call.reply().real(set.score());
         }
-        set.removeRange(popsMax ? count - popCount : 0, popCount);
+        set.removeRange(popsMax ? memberCount - popCount : 0, popCount);
         set.finishChanges(popsMax ? Event.ZPOPMAX : Event.ZPOPMIN);
     }
 
@@ -110,9 +110,9 @@ public final class SortedSetPopCommands implements Family {
     /// Replies with an array of the key and of an array of pairs; nil if there is no key. Journalled as ZPOPMIN or
     /// ZPOPMAX.
     void zmpop(Call call) {
-        var wanted = PopOptions.parse(call, 1);
-        for (int i = 0; i < wanted.keyCount; i++) {
-            if (tryPopAndReply(call, call.at(wanted.firstKeyIndex + i), wanted)) {
+        var popOptions = PopOptions.parse(call, 1);
+        for (int i = 0; i < popOptions.keyCount; i++) {
+            if (tryPopAndReply(call, call.at(popOptions.firstKeyIndex + i), popOptions)) {
                 return;
             }
         }
@@ -126,37 +126,37 @@ public final class SortedSetPopCommands implements Family {
         if (!set.openForWrite(key)) {
             return false;
         }
-        int popped = (int) Math.min(options.count, set.count());
-        expectPopWorkAndReplySize(call, set, popped, options.popsMax);
+        int popCount = (int) Math.min(options.count, set.count());
+        expectPopWorkAndReplySize(call, set, popCount, options.popsMax);
         call.reply().array(2);
         call.reply().bulk(key);
-        call.reply().array(popped);
-        popAndReply(call, set, popped, options.popsMax, true);
-        var record = call.journalAs(3);
-        record.bulk(options.popsMax ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
-        record.bulk(key);
-        record.bulk(popped);
+        call.reply().array(popCount);
+        popAndReply(call, set, popCount, options.popsMax, true);
+        var journalRecord = call.journalAs(3);
+        journalRecord.bulk(options.popsMax ? JournalKeywords.ZPOPMAX : JournalKeywords.ZPOPMIN);
+        journalRecord.bulk(key);
+        journalRecord.bulk(popCount);
         return true;
     }
 
     /// The arguments of ZMPOP and BZMPOP: `numkeys key [key ...] MIN|MAX [COUNT count]`.
     record PopOptions(int firstKeyIndex, int keyCount, boolean popsMax, long count) {
         static PopOptions parse(Call call, int numkeysIndex) {
-            var number = call.at(numkeysIndex);
-            long keys = number.isLong() ? number.toLong() : 0;
-            if (keys <= 0) {
+            var numkeys = call.at(numkeysIndex);
+            long keyCount = numkeys.isLong() ? numkeys.toLong() : 0;
+            if (keyCount <= 0) {
                 throw NUMKEYS_NOT_POSITIVE;
             }
-            if (keys >= call.count() - numkeysIndex - 1) {
+            if (keyCount >= call.count() - numkeysIndex - 1) {
                 throw SYNTAX;
             }
-            int where = numkeysIndex + (int) keys + 1;
-            var end = call.at(where);
-            boolean max = end.is("MAX");
-            if (!max && !end.is("MIN")) {
+            int minOrMaxIndex = numkeysIndex + (int) keyCount + 1;
+            var minOrMax = call.at(minOrMaxIndex);
+            boolean popsMax = minOrMax.is("MAX");
+            if (!popsMax && !minOrMax.is("MIN")) {
                 throw SYNTAX;
             }
-            return new PopOptions(numkeysIndex + 1, (int) keys, max, parseCount(call, where + 1));
+            return new PopOptions(numkeysIndex + 1, (int) keyCount, popsMax, parseCount(call, minOrMaxIndex + 1));
         }
 
         private static long parseCount(Call call, int index) {
@@ -210,9 +210,9 @@ public final class SortedSetPopCommands implements Family {
     }
 
     private static void replyMembersWithRepeats(Call call, SortedSets set, long count, boolean withScores) {
-        int shown = set.count() == 0 ? 0 : RandomCount.countWithRepeats(call, count);
-        Score.beginMembersReply(call, shown, withScores);
-        for (long i = 0; i < shown; i++) {
+        int drawCount = set.count() == 0 ? 0 : RandomCount.countWithRepeats(call, count);
+        Score.beginMembersReply(call, drawCount, withScores);
+        for (long i = 0; i < drawCount; i++) {
             set.beginIteration(ThreadLocalRandom.current().nextLong(set.count()), false);
             set.next();
             Score.replyMember(call, set.member(), set.score(), withScores);
@@ -222,8 +222,8 @@ public final class SortedSetPopCommands implements Family {
     private static void replyDistinctMembers(Call call, SortedSets set, long count, boolean withScores) {
         call.expectWork(Math.min(count, set.count()));
         var choice = RandomChoice.chooseIndexes(call, set.count(), count);
-        Score.beginMembersReply(call, choice.count(), withScores);
-        if (choice.count() > set.count() / TOTAL_TO_WANTED_RATIO_MIN) {
+        Score.beginMembersReply(call, choice.chosenCount(), withScores);
+        if (choice.chosenCount() > set.count() / TOTAL_TO_WANTED_RATIO_MIN) {
             set.beginIteration(0, false);
             for (int rank = 0; set.next(); rank++) {
                 if (choice.isChosen(rank)) {

@@ -25,12 +25,12 @@ final class SortedSetRange {
     private long requestedStopRank;
     private double minScore;
     private double maxScore;
-    private final Slice minName = new Slice();
-    private final Slice maxName = new Slice();
+    private final Slice minLexBound = new Slice();
+    private final Slice maxLexBound = new Slice();
     private boolean isMinExclusive;
     private boolean isMaxExclusive;
-    private boolean hasMinName;
-    private boolean hasMaxName;
+    private boolean hasMinLexBound;
+    private boolean hasMaxLexBound;
     private boolean hasInvertedInfiniteBound;
 
     private long fromRank;
@@ -66,13 +66,13 @@ final class SortedSetRange {
         return text.toLong();
     }
 
-    private static boolean isExclusive(Slice end) {
-        return !end.isEmpty() && end.at(0) == '(';
+    private static boolean isExclusive(Slice bound) {
+        return !bound.isEmpty() && bound.at(0) == '(';
     }
 
-    private static double parseScoreBound(Slice end, boolean isExclusive) {
-        int skipped = isExclusive ? 1 : 0;
-        double score = Doubles.parseLeniently(end.address() + skipped, end.length() - skipped);
+    private static double parseScoreBound(Slice bound, boolean isExclusive) {
+        int prefixLength = isExclusive ? 1 : 0;
+        double score = Doubles.parseLeniently(bound.address() + prefixLength, bound.length() - prefixLength);
         if (Double.isNaN(score)) {
             throw INVALID_SCORE_RANGE;
         }
@@ -80,26 +80,26 @@ final class SortedSetRange {
     }
 
     private void parseLexBounds(Slice min, Slice max) {
-        hasMinName = isMemberNameBound(min);
-        hasMaxName = isMemberNameBound(max);
-        hasInvertedInfiniteBound = (!hasMinName && min.at(0) == '+') || (!hasMaxName && max.at(0) == '-');
+        hasMinLexBound = isMemberNameBound(min);
+        hasMaxLexBound = isMemberNameBound(max);
+        hasInvertedInfiniteBound = (!hasMinLexBound && min.at(0) == '+') || (!hasMaxLexBound && max.at(0) == '-');
         isMinExclusive = isExclusive(min);
         isMaxExclusive = isExclusive(max);
-        if (hasMinName) {
-            minName.point(min.address() + 1, min.length() - 1);
+        if (hasMinLexBound) {
+            minLexBound.point(min.address() + 1, min.length() - 1);
         }
-        if (hasMaxName) {
-            maxName.point(max.address() + 1, max.length() - 1);
+        if (hasMaxLexBound) {
+            maxLexBound.point(max.address() + 1, max.length() - 1);
         }
     }
 
     /// Whether an end is a name; otherwise it is `-` or `+`.
-    private static boolean isMemberNameBound(Slice end) {
-        int first = end.isEmpty() ? 0 : end.at(0);
-        if (first == '(' || first == '[') {
+    private static boolean isMemberNameBound(Slice bound) {
+        int firstByte = bound.isEmpty() ? 0 : bound.at(0);
+        if (firstByte == '(' || firstByte == '[') {
             return true;
         }
-        if (end.length() == 1 && (first == '-' || first == '+')) {
+        if (bound.length() == 1 && (firstByte == '-' || firstByte == '+')) {
             return false;
         }
         throw INVALID_LEX_RANGE;
@@ -107,22 +107,23 @@ final class SortedSetRange {
 
     /// Finds the ranks of the range in the opened set; then [#fromRank()] and [#count()] return them.
     SortedSetRange resolveRanks(SortedSets set) {
-        long count = set.count();
+        long memberCount = set.count();
         switch (rangeType) {
             case RANK -> {
-                fromRank = Math.max(0, requestedStartRank < 0 ? requestedStartRank + count : requestedStartRank);
-                toRank = Math.min(count - 1, requestedStopRank < 0 ? requestedStopRank + count : requestedStopRank);
+                fromRank = Math.max(0, requestedStartRank < 0 ? requestedStartRank + memberCount : requestedStartRank);
+                toRank = Math.min(
+                        memberCount - 1, requestedStopRank < 0 ? requestedStopRank + memberCount : requestedStopRank);
             }
             case SCORE -> {
                 fromRank = set.countScoresBelow(minScore, isMinExclusive);
                 toRank = set.countScoresBelow(maxScore, !isMaxExclusive) - 1;
             }
             case LEX -> {
-                fromRank = hasMinName ? set.countNamesBefore(minName, isMinExclusive) : 0;
-                toRank = (hasMaxName ? set.countNamesBefore(maxName, !isMaxExclusive) : count) - 1;
+                fromRank = hasMinLexBound ? set.countNamesBefore(minLexBound, isMinExclusive) : 0;
+                toRank = (hasMaxLexBound ? set.countNamesBefore(maxLexBound, !isMaxExclusive) : memberCount) - 1;
             }
         }
-        if (hasInvertedInfiniteBound || count == 0 || toRank < fromRank) {
+        if (hasInvertedInfiniteBound || memberCount == 0 || toRank < fromRank) {
             fromRank = 0;
             toRank = -1;
         }
@@ -139,22 +140,22 @@ final class SortedSetRange {
             toRank = fromRank - 1;
             return;
         }
-        long wanted = limit < 0 ? count() - offset : Math.min(limit, count() - offset);
+        long limitedCount = limit < 0 ? count() - offset : Math.min(limit, count() - offset);
         if (fromEnd) {
             toRank -= offset;
-            fromRank = toRank - wanted + 1;
+            fromRank = toRank - limitedCount + 1;
         } else {
             fromRank += offset;
-            toRank = fromRank + wanted - 1;
+            toRank = fromRank + limitedCount - 1;
         }
     }
 
     /// Converts ranks that count from the end to ranks that count from the start, in a set of `memberCount`
     /// members.
     void reverseRanks(long memberCount) {
-        long first = memberCount - 1 - toRank;
+        long reversedFromRank = memberCount - 1 - toRank;
         toRank = memberCount - 1 - fromRank;
-        fromRank = first;
+        fromRank = reversedFromRank;
     }
 
     long fromRank() {

@@ -35,8 +35,8 @@ public final class SortedSetRangeCommands implements Family {
         By rangeType;
         boolean isReversed;
         boolean withScores;
-        long offset;
-        long limit = -1;
+        long limitOffset;
+        long limitCount = -1;
         boolean isLimited;
 
         RangeOptions(By rangeType, boolean isReversed) {
@@ -48,40 +48,42 @@ public final class SortedSetRangeCommands implements Family {
         ///
         /// @param allowsByAndRev whether BYSCORE, BYLEX and REV are allowed
         static RangeOptions parse(
-                Call call, int index, RangeOptions wanted, boolean allowsByAndRev, boolean allowsWithScores) {
+                Call call, int index, RangeOptions rangeOptions, boolean allowsByAndRev, boolean allowsWithScores) {
             var options = call.optionsFrom(index);
             while (options.next()) {
                 if (allowsWithScores && options.is("WITHSCORES")) {
-                    wanted.withScores = true;
+                    rangeOptions.withScores = true;
                 } else if (options.is("LIMIT") && options.hasArgumentsLeft(2)) {
-                    wanted.offset = options.nextLong();
-                    wanted.limit = options.nextLong();
-                    wanted.isLimited = true;
+                    rangeOptions.limitOffset = options.nextLong();
+                    rangeOptions.limitCount = options.nextLong();
+                    rangeOptions.isLimited = true;
                 } else if (allowsByAndRev && options.is("REV")) {
-                    wanted.isReversed = true;
+                    rangeOptions.isReversed = true;
                 } else if (allowsByAndRev && options.is("BYLEX")) {
-                    wanted.rangeType = By.LEX;
+                    rangeOptions.rangeType = By.LEX;
                 } else if (allowsByAndRev && options.is("BYSCORE")) {
-                    wanted.rangeType = By.SCORE;
+                    rangeOptions.rangeType = By.SCORE;
                 } else {
                     throw SYNTAX;
                 }
             }
-            if (wanted.rangeType == By.RANK && wanted.limit != -1) {
+            if (rangeOptions.rangeType == By.RANK && rangeOptions.limitCount != -1) {
                 throw LIMIT_NEEDS_BYSCORE_OR_BYLEX;
             }
-            wanted.isLimited &= wanted.rangeType != By.RANK;
-            if (wanted.withScores && wanted.rangeType == By.LEX) {
+            rangeOptions.isLimited &= rangeOptions.rangeType != By.RANK;
+            if (rangeOptions.withScores && rangeOptions.rangeType == By.LEX) {
                 throw WITHSCORES_WITH_BYLEX;
             }
-            return wanted;
+            return rangeOptions;
         }
 
         /// The range whose ends are the arguments at an index and after it.
         SortedSetRange parseRangeAt(Call call, int index) {
-            boolean isTurned = isReversed && rangeType != By.RANK;
+            boolean isMaxBeforeMin = isReversed && rangeType != By.RANK;
             return SortedSetRange.parse(
-                    rangeType, call.at(isTurned ? index + 1 : index), call.at(isTurned ? index : index + 1));
+                    rangeType,
+                    call.at(isMaxBeforeMin ? index + 1 : index),
+                    call.at(isMaxBeforeMin ? index : index + 1));
         }
 
         /// Finds the range in the opened set and applies the limit.
@@ -91,24 +93,28 @@ public final class SortedSetRangeCommands implements Family {
             if (rangeType == By.RANK && isReversed) {
                 range.reverseRanks(set.count());
             } else if (isLimited) {
-                range.applyLimit(offset, limit, isReversed);
+                range.applyLimit(limitOffset, limitCount, isReversed);
             }
         }
     }
 
     private static void replyRange(Call call, @Nullable RangeOptions presetOptions) {
-        boolean isOpen = presetOptions == null;
-        var wanted = RangeOptions.parse(
-                call, 4, presetOptions == null ? new RangeOptions(By.RANK, false) : presetOptions, isOpen, true);
-        var range = wanted.parseRangeAt(call, 2);
+        boolean allowsByAndRev = presetOptions == null;
+        var rangeOptions = RangeOptions.parse(
+                call,
+                4,
+                presetOptions == null ? new RangeOptions(By.RANK, false) : presetOptions,
+                allowsByAndRev,
+                true);
+        var range = rangeOptions.parseRangeAt(call, 2);
         var set = call.sortedSets();
         set.open(call.at(1));
-        wanted.resolveAndLimit(call, range);
+        rangeOptions.resolveAndLimit(call, range);
         call.expectWork(range.count());
-        Score.beginMembersReply(call, range.count(), wanted.withScores);
-        set.beginIteration(wanted.isReversed ? range.toRank() : range.fromRank(), wanted.isReversed);
-        for (long left = range.count(); left > 0 && set.next(); left--) {
-            Score.replyCurrentMember(call, set, wanted.withScores);
+        Score.beginMembersReply(call, range.count(), rangeOptions.withScores);
+        set.beginIteration(rangeOptions.isReversed ? range.toRank() : range.fromRank(), rangeOptions.isReversed);
+        for (long remainingCount = range.count(); remainingCount > 0 && set.next(); remainingCount--) {
+            Score.replyCurrentMember(call, set, rangeOptions.withScores);
         }
     }
 
@@ -183,19 +189,19 @@ public final class SortedSetRangeCommands implements Family {
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
     void zrangestore(Call call) {
-        var wanted = RangeOptions.parse(call, 5, new RangeOptions(By.RANK, false), true, false);
-        var range = wanted.parseRangeAt(call, 3);
+        var rangeOptions = RangeOptions.parse(call, 5, new RangeOptions(By.RANK, false), true, false);
+        var range = rangeOptions.parseRangeAt(call, 3);
         var set = call.sortedSets();
         set.openForWrite(call.at(2));
-        wanted.resolveAndLimit(call, range);
+        rangeOptions.resolveAndLimit(call, range);
         call.expectWork(STEPS_PER_STORED_MEMBER * range.count());
-        journalLexRangeAsRanksIfNeeded(call, "ZRANGESTORE", 2, wanted.rangeType, range);
+        journalLexRangeAsRanksIfNeeded(call, "ZRANGESTORE", 2, rangeOptions.rangeType, range);
         try (var result = set.beginResult()) {
             set.beginIteration(range.fromRank(), false);
-            long bytes = 0;
-            for (long left = range.count(); left > 0 && set.next(); left--) {
-                bytes += set.member().length();
-                call.expectBytesCopied(bytes);
+            long copiedBytes = 0;
+            for (long remainingCount = range.count(); remainingCount > 0 && set.next(); remainingCount--) {
+                copiedBytes += set.member().length();
+                call.expectBytesCopied(copiedBytes);
                 result.put(set.member(), set.score());
             }
             result.sort();
@@ -223,8 +229,8 @@ public final class SortedSetRangeCommands implements Family {
         replyRangeCount(call, By.LEX);
     }
 
-    private static void replyRangeCount(Call call, By by) {
-        var range = SortedSetRange.parse(by, call.at(2), call.at(3));
+    private static void replyRangeCount(Call call, By rangeType) {
+        var range = SortedSetRange.parse(rangeType, call.at(2), call.at(3));
         var set = call.sortedSets();
         set.open(call.at(1));
         call.reply().integer(range.resolveRanks(set).count());
@@ -263,13 +269,13 @@ public final class SortedSetRangeCommands implements Family {
         removeRange(call, By.LEX, Event.ZREMRANGEBYLEX);
     }
 
-    private static void removeRange(Call call, By by, Event event) {
-        var range = SortedSetRange.parse(by, call.at(2), call.at(3));
+    private static void removeRange(Call call, By rangeType, Event event) {
+        var range = SortedSetRange.parse(rangeType, call.at(2), call.at(3));
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         range.resolveRanks(set);
         call.expectWork(range.count());
-        journalLexRangeAsRanksIfNeeded(call, "ZREMRANGEBYRANK", 1, by, range);
+        journalLexRangeAsRanksIfNeeded(call, "ZREMRANGEBYRANK", 1, rangeType, range);
         set.removeRange(range.fromRank(), range.count());
         set.finishChanges(event);
         call.reply().integer(range.count());
@@ -278,18 +284,18 @@ public final class SortedSetRangeCommands implements Family {
     /// Journals a range of names as ranks if the scores of the opened set differ. The range then depends on the
     /// encoding, which may be another one on a replica or after a restart.
     private static void journalLexRangeAsRanksIfNeeded(
-            Call call, String command, int keyCount, By by, SortedSetRange range) {
+            Call call, String command, int keyCount, By rangeType, SortedSetRange range) {
         var set = call.sortedSets();
         set.beginIteration(0, false);
-        if (by != By.LEX || !set.next() || set.countScoresBelow(set.score(), true) == set.count()) {
+        if (rangeType != By.LEX || !set.next() || set.countScoresBelow(set.score(), true) == set.count()) {
             return;
         }
-        var record = call.journalAs(keyCount + 3);
-        record.bulk(command);
+        var journalRecord = call.journalAs(keyCount + 3);
+        journalRecord.bulk(command);
         for (int i = 1; i <= keyCount; i++) {
-            record.bulk(call.at(i));
+            journalRecord.bulk(call.at(i));
         }
-        record.bulk(range.count() == 0 ? set.count() : range.fromRank());
-        record.bulk(range.toRank());
+        journalRecord.bulk(range.count() == 0 ? set.count() : range.fromRank());
+        journalRecord.bulk(range.toRank());
     }
 }

@@ -44,27 +44,27 @@ public final class StreamCommands implements Family {
     /// length after a trim.
     void xadd(Call call) {
         var options = StreamTrimOptions.parse(call, true);
-        int idAt = options.indexAfterOptions();
-        int pairs = (call.count() - idAt - 1) / 2;
-        if (pairs < 1 || (call.count() - idAt) % 2 == 0) {
+        int idIndex = options.indexAfterOptions();
+        int pairCount = (call.count() - idIndex - 1) / 2;
+        if (pairCount < 1 || (call.count() - idIndex) % 2 == 0) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
-        var wanted = call.at(idAt);
-        boolean isOpen = wanted.is("*");
-        if (isOpen && options.hasProducer() && call.isReplicatedOrReplayed()) {
+        var idArgument = call.at(idIndex);
+        boolean isAutoId = idArgument.is("*");
+        if (isAutoId && options.hasProducer() && call.isReplicatedOrReplayed()) {
             call.reply().nil(); // the master has detected a duplicate: it names the ids of new entries
             return;
         }
-        boolean isSeqOpen = !isOpen && hasAutoSequence(wanted);
+        boolean isAutoSequence = !isAutoId && hasAutoSequence(idArgument);
         var id = StreamId.MIN;
-        if (isSeqOpen) {
-            id = new StreamId(StreamIds.parseUnsignedLong(wanted, 0, wanted.length() - 2), 0);
-        } else if (!isOpen) {
-            id = StreamIds.parse(wanted, 0);
+        if (isAutoSequence) {
+            id = new StreamId(StreamIds.parseUnsignedLong(idArgument, 0, idArgument.length() - 2), 0);
+        } else if (!isAutoId) {
+            id = StreamIds.parse(idArgument, 0);
         }
-        if (!isOpen) {
+        if (!isAutoId) {
             refuseIdmpWithExplicitId(call, options);
-            if (!isSeqOpen && id.equals(StreamId.MIN)) {
+            if (!isAutoSequence && id.equals(StreamId.MIN)) {
                 throw CommandException.STREAM_ID_ZERO;
             }
         }
@@ -73,17 +73,17 @@ public final class StreamCommands implements Family {
             call.reply().nil();
             return;
         }
-        var producerId = options.hasProducer() ? options.idempotentId(call) : null;
-        if (producerId != null && isOpen && stream.exists()) {
-            var known = stream.producerIds().findEntryId(options.producer(call), producerId);
-            if (known != null) {
+        var idempotentId = options.hasProducer() ? options.idempotentId(call) : null;
+        if (idempotentId != null && isAutoId && stream.exists()) {
+            var existingEntryId = stream.producerIds().findEntryId(options.producer(call), idempotentId);
+            if (existingEntryId != null) {
                 stream.producerIds().countDuplicate();
-                call.reply().bulk(stream.idText(known));
+                call.reply().bulk(stream.idText(existingEntryId));
                 return;
             }
         }
-        id = isOpen ? generateNextId(stream, call.nowMs()) : resolveIdAfterLast(stream, id, isSeqOpen);
-        if (!Streams.isEntrySizeAllowed(call::at, idAt + 1, pairs)) {
+        id = isAutoId ? generateNextId(stream, call.nowMs()) : resolveIdAfterLast(stream, id, isAutoSequence);
+        if (!Streams.isEntrySizeAllowed(call::at, idIndex + 1, pairCount)) {
             throw CommandException.ELEMENTS_TOO_LARGE;
         }
         if (stream.exists()) {
@@ -91,17 +91,17 @@ public final class StreamCommands implements Family {
         } else {
             stream.createEmptyStream();
         }
-        stream.append(id, call::at, idAt + 1, pairs);
+        stream.append(id, call::at, idIndex + 1, pairCount);
         long trimmedCount = options.hasTrimStrategy() ? stream.trim(options.toStreamTrim(stream.encodingLimits())) : 0;
         stream.finishChanges(Event.XADD);
         if (trimmedCount > 0) {
             stream.reportEvent(Event.XTRIM);
         }
-        if (isOpen || isSeqOpen || options.isApproximate() || options.hasProducer()) {
+        if (isAutoId || isAutoSequence || options.isApproximate() || options.hasProducer()) {
             journalXadd(call, options, id);
         }
-        if (producerId != null) {
-            StreamProducerCommands.recordIdempotentId(call, options.producer(call), producerId, id);
+        if (idempotentId != null) {
+            StreamProducerCommands.recordIdempotentId(call, options.producer(call), idempotentId, id);
         }
         call.reply().bulk(stream.idText(id));
     }
@@ -124,25 +124,25 @@ public final class StreamCommands implements Family {
     }
 
     private static StreamId generateNextId(Streams stream, long nowMs) {
-        var last = lastId(stream);
-        if (last.equals(StreamId.MAX)) {
+        var lastId = lastId(stream);
+        if (lastId.equals(StreamId.MAX)) {
             throw CommandException.STREAM_IDS_EXHAUSTED;
         }
-        return Long.compareUnsigned(nowMs, last.ms()) > 0 ? new StreamId(nowMs, 0) : last.next();
+        return Long.compareUnsigned(nowMs, lastId.ms()) > 0 ? new StreamId(nowMs, 0) : lastId.next();
     }
 
     private static StreamId resolveIdAfterLast(Streams stream, StreamId id, boolean hasAutoSequence) {
-        var last = lastId(stream);
-        if (last.equals(StreamId.MAX)) {
+        var lastId = lastId(stream);
+        if (lastId.equals(StreamId.MAX)) {
             throw CommandException.STREAM_IDS_EXHAUSTED;
         }
-        if (hasAutoSequence && id.ms() == last.ms()) {
-            if (last.seq() == -1) {
+        if (hasAutoSequence && id.ms() == lastId.ms()) {
+            if (lastId.seq() == -1) {
                 throw CommandException.ELEMENTS_TOO_LARGE; // Redis has this error, too
             }
-            return last.next();
+            return lastId.next();
         }
-        if (!id.isAfter(last)) {
+        if (!id.isAfter(lastId)) {
             throw CommandException.STREAM_ID_TOO_SMALL;
         }
         return id;
@@ -153,14 +153,14 @@ public final class StreamCommands implements Family {
     }
 
     private static void journalXadd(Call call, StreamTrimOptions options, StreamId id) {
-        int idAt = options.indexAfterOptions();
-        var record = call.journalAs(2 + options.journalArgumentCount() + call.count() - idAt);
-        record.bulk(JournalKeywords.XADD);
-        record.bulk(call.at(1));
-        options.writeToJournalRecord(record, call.streams().content().length());
-        record.bulk(call.streams().idText(id));
-        for (int i = idAt + 1; i < call.count(); i++) {
-            record.bulk(call.at(i));
+        int idIndex = options.indexAfterOptions();
+        var journalRecord = call.journalAs(2 + options.journalArgumentCount() + call.count() - idIndex);
+        journalRecord.bulk(JournalKeywords.XADD);
+        journalRecord.bulk(call.at(1));
+        options.writeToJournalRecord(journalRecord, call.streams().content().length());
+        journalRecord.bulk(call.streams().idText(id));
+        for (int i = idIndex + 1; i < call.count(); i++) {
+            journalRecord.bulk(call.at(i));
         }
     }
 
@@ -182,10 +182,10 @@ public final class StreamCommands implements Family {
         long trimmedCount = stream.trim(options.toStreamTrim(stream.encodingLimits()));
         stream.finishChanges(Event.XTRIM);
         if (trimmedCount > 0 && options.isApproximate()) {
-            var record = call.journalAs(2 + options.journalArgumentCount());
-            record.bulk(JournalKeywords.XTRIM);
-            record.bulk(call.at(1));
-            options.writeToJournalRecord(record, stream.content().length());
+            var journalRecord = call.journalAs(2 + options.journalArgumentCount());
+            journalRecord.bulk(JournalKeywords.XTRIM);
+            journalRecord.bulk(call.at(1));
+            options.writeToJournalRecord(journalRecord, stream.content().length());
         }
         call.reply().integer(trimmedCount);
     }
@@ -219,11 +219,11 @@ public final class StreamCommands implements Family {
 
     /// Like XRANGE, in the opposite order.
     void xrevrange(Call call) {
-        var from = StreamIds.parseRangeStart(call.at(3));
-        replyRange(call, from, StreamIds.parseRangeEnd(call.at(2)), true);
+        var startId = StreamIds.parseRangeStart(call.at(3));
+        replyRange(call, startId, StreamIds.parseRangeEnd(call.at(2)), true);
     }
 
-    private static void replyRange(Call call, StreamId from, StreamId to, boolean isBackward) {
+    private static void replyRange(Call call, StreamId startId, StreamId endId, boolean isBackward) {
         long count = -1;
         var options = call.optionsFrom(4);
         while (options.next()) {
@@ -241,7 +241,7 @@ public final class StreamCommands implements Family {
             call.reply().nilArray();
             return;
         }
-        StreamEntries entries = isBackward ? stream.entriesBackward(to, from) : stream.entries(from, to);
+        StreamEntries entries = isBackward ? stream.entriesBackward(endId, startId) : stream.entries(startId, endId);
         StreamIds.replyEntries(call, entries, Math.max(0, count));
     }
 
@@ -260,21 +260,21 @@ public final class StreamCommands implements Family {
         }
         var ids = parseIds(call, 2, call.count());
         call.expectWork(ids.length * stream.workStepsPerLookup());
-        int deleted = 0;
+        int deletedCount = 0;
         for (var id : ids) {
             if (stream.deleteEntry(id)) {
-                deleted++;
+                deletedCount++;
             }
         }
         stream.finishChanges(Event.XDEL);
-        call.reply().integer(deleted);
+        call.reply().integer(deletedCount);
     }
 
     /// Parses the arguments from one index up to another, exclusive, as ids.
-    static StreamId[] parseIds(Call call, int from, int to) {
-        var ids = new StreamId[to - from];
+    static StreamId[] parseIds(Call call, int fromIndex, int toIndex) {
+        var ids = new StreamId[toIndex - fromIndex];
         for (int i = 0; i < ids.length; i++) {
-            ids[i] = StreamIds.parse(call.at(from + i), 0);
+            ids[i] = StreamIds.parse(call.at(fromIndex + i), 0);
         }
         return ids;
     }
@@ -288,31 +288,31 @@ public final class StreamCommands implements Family {
     /// Replies with an array with a number for each id: −1 if there is no such entry, 1 if it was deleted, 2 if a group
     /// still refers to it.
     void xdelex(Call call) {
-        var asked = Deletion.parse(call, 2);
+        var deletion = Deletion.parse(call, 2);
         var stream = call.streams();
         boolean exists = stream.openForWrite(call.at(1));
-        if (exists && asked.referencePolicy != References.KEEP) {
-            StreamTrimOptions.expectLookupWork(call, asked.ids.length);
+        if (exists && deletion.referencePolicy != References.KEEP) {
+            StreamTrimOptions.expectLookupWork(call, deletion.ids.length);
         } else if (exists) {
-            call.expectWork(asked.ids.length * stream.workStepsPerLookup());
+            call.expectWork(deletion.ids.length * stream.workStepsPerLookup());
         }
-        call.reply().array(asked.ids.length);
-        for (var id : asked.ids) {
-            call.reply().integer(exists ? deleteEntry(stream, id, asked.referencePolicy) : -1);
+        call.reply().array(deletion.ids.length);
+        for (var id : deletion.ids) {
+            call.reply().integer(exists ? deleteEntry(stream, id, deletion.referencePolicy) : -1);
         }
         stream.finishChanges(Event.XDEL);
     }
 
     /// Deletes an entry; −1 if there is none, 1 if it was deleted, 2 if a group still refers to it.
-    static int deleteEntry(Streams stream, StreamId id, References references) {
+    static int deleteEntry(Streams stream, StreamId id, References referencePolicy) {
         if (!stream.hasEntry(id)) {
             return -1;
         }
-        if (references == References.ACKNOWLEDGED && stream.groups().isNeededByAnyGroup(id)) {
+        if (referencePolicy == References.ACKNOWLEDGED && stream.groups().isNeededByAnyGroup(id)) {
             return 2;
         }
         stream.deleteEntry(id);
-        if (references == References.DELETE) {
+        if (referencePolicy == References.DELETE) {
             stream.groups().acknowledgeInAllGroups(id.ms(), id.seq());
         }
         return 1;
@@ -336,26 +336,28 @@ public final class StreamCommands implements Family {
             return ids;
         }
 
-        static Deletion parse(Call call, int from) {
-            int at = from;
-            var references = References.KEEP;
+        static Deletion parse(Call call, int firstOptionIndex) {
+            int argumentIndex = firstOptionIndex;
+            var referencePolicy = References.KEEP;
             StreamId[] ids = null;
-            while (at < call.count()) {
-                var given = StreamTrimOptions.parseReferencePolicy(call.at(at));
-                if (given != null) {
-                    references = given;
-                    at++;
-                } else if (ids == null && call.at(at).is("IDS") && at + 1 < call.count()) {
-                    long count = call.at(at + 1).isLong() ? call.at(at + 1).toLong() : 0;
-                    if (count <= 0) {
+            while (argumentIndex < call.count()) {
+                var givenPolicy = StreamTrimOptions.parseReferencePolicy(call.at(argumentIndex));
+                if (givenPolicy != null) {
+                    referencePolicy = givenPolicy;
+                    argumentIndex++;
+                } else if (ids == null && call.at(argumentIndex).is("IDS") && argumentIndex + 1 < call.count()) {
+                    long idCount = call.at(argumentIndex + 1).isLong()
+                            ? call.at(argumentIndex + 1).toLong()
+                            : 0;
+                    if (idCount <= 0) {
                         throw CommandException.NUMIDS_NOT_POSITIVE;
                     }
-                    if (count > call.count() - at - 2) {
+                    if (idCount > call.count() - argumentIndex - 2) {
                         throw CommandException.NUMIDS_MISMATCH;
                     }
-                    int begin = at + 2;
-                    at = begin + (int) count;
-                    ids = parseIds(call, begin, at);
+                    int firstIdIndex = argumentIndex + 2;
+                    argumentIndex = firstIdIndex + (int) idCount;
+                    ids = parseIds(call, firstIdIndex, argumentIndex);
                 } else {
                     throw SYNTAX;
                 }
@@ -363,7 +365,7 @@ public final class StreamCommands implements Family {
             if (ids == null) {
                 throw SYNTAX;
             }
-            return new Deletion(references, Objects.requireNonNull(ids));
+            return new Deletion(referencePolicy, Objects.requireNonNull(ids));
         }
     }
 
@@ -378,18 +380,18 @@ public final class StreamCommands implements Family {
     /// Replies with OK.
     void xsetid(Call call) {
         var id = StreamIds.parse(call.at(2), 0);
-        long added = -1;
-        StreamId deleted = null;
+        long entriesAdded = -1;
+        StreamId maxDeletedId = null;
         var options = call.optionsFrom(3);
         while (options.next()) {
             if (options.is("ENTRIESADDED") && options.hasArgumentsLeft(1)) {
-                added = options.nextLong();
-                if (added < 0) {
+                entriesAdded = options.nextLong();
+                if (entriesAdded < 0) {
                     throw CommandException.NEGATIVE_ENTRIES_ADDED;
                 }
             } else if (options.is("MAXDELETEDID") && options.hasArgumentsLeft(1)) {
-                deleted = StreamIds.parse(options.value(), 0);
-                if (id.isBefore(deleted)) {
+                maxDeletedId = StreamIds.parse(options.value(), 0);
+                if (id.isBefore(maxDeletedId)) {
                     throw CommandException.SETID_BELOW_GIVEN_DELETED_ID;
                 }
             } else {
@@ -408,15 +410,15 @@ public final class StreamCommands implements Family {
             if (id.isBefore(stream.lastEntryId())) {
                 throw CommandException.SETID_BELOW_LAST_ID;
             }
-            if (added >= 0 && added < content.length()) {
+            if (entriesAdded >= 0 && entriesAdded < content.length()) {
                 throw CommandException.ENTRIES_ADDED_TOO_SMALL;
             }
         }
         call.expectWork(content.groupCount());
         stream.setMetadata(
                 id,
-                added >= 0 ? added : content.entriesAdded(),
-                deleted == null || deleted.equals(StreamId.MIN) ? content.maxDeletedId() : deleted);
+                entriesAdded >= 0 ? entriesAdded : content.entriesAdded(),
+                maxDeletedId == null || maxDeletedId.equals(StreamId.MIN) ? content.maxDeletedId() : maxDeletedId);
         stream.finishChanges(Event.XSETID);
         call.reply().ok();
     }

@@ -80,11 +80,11 @@ final class StreamDelivery {
     /// Reserves the memory to read the first entry of each stream. Call it before the command changes anything.
     ///
     /// @param nameBytes the length of key, group and consumer, added up over all streams
-    static void reserveForReads(Call call, int streams, long nameBytes) {
+    static void reserveForReads(Call call, int streamCount, long nameBytes) {
         call.memory().requireOffHeapRoom(0);
         reserveBytes(
                 call,
-                NAME_COPIES_PER_READ * nameBytes + (long) RECORDS_PER_READ_MAX * BYTES_PER_PENDING_ENTRY * streams);
+                NAME_COPIES_PER_READ * nameBytes + (long) RECORDS_PER_READ_MAX * BYTES_PER_PENDING_ENTRY * streamCount);
     }
 
     /// The journal repeats all names for each claimed entry, and holds that text twice.
@@ -96,23 +96,23 @@ final class StreamDelivery {
     /// Reserves the memory for one more entry; [#reserveForReads] has done that for the first one.
     ///
     /// @return false if the read must end early
-    private boolean tryReserveNextEntry(int delivered) {
-        return delivered == 0 || call.memory().tryReserveMoreOffHeap(bytesPerClaim(), RESERVED_BYTES_MAX);
+    private boolean tryReserveNextEntry(int deliveredCount) {
+        return deliveredCount == 0 || call.memory().tryReserveMoreOffHeap(bytesPerClaim(), RESERVED_BYTES_MAX);
     }
 
     /// The consumer, created if necessary.
     StreamConsumer findOrCreateConsumer() {
-        var known = consumer;
-        if (known == null) {
-            known = group.findConsumer(consumerName);
-            if (known == null) {
-                known = stream.groups().createConsumer(group, consumerName, nowMs);
+        var foundConsumer = consumer;
+        if (foundConsumer == null) {
+            foundConsumer = group.findConsumer(consumerName);
+            if (foundConsumer == null) {
+                foundConsumer = stream.groups().createConsumer(group, consumerName, nowMs);
                 isConsumerNew = true;
             }
-            consumer = known;
-            known.setSeenTimeMs(nowMs);
+            consumer = foundConsumer;
+            foundConsumer.setSeenTimeMs(nowMs);
         }
-        return known;
+        return foundConsumer;
     }
 
     /// Creates the consumer if it does not exist. Since Redis 7.2, this happens even if there is no entry to deliver.
@@ -125,11 +125,11 @@ final class StreamDelivery {
 
     /// Replies with an array of the entries that the group has not received yet. There must be at least one.
     ///
-    /// @param count the maximum number of entries; 0 for no limit
-    void replyNewEntries(long count, boolean noAck) {
+    /// @param entriesMax the maximum number of entries; 0 for no limit
+    void replyNewEntries(long entriesMax, boolean noAck) {
         var reply = call.reply();
-        int mark = reply.size();
-        reply.insertArrayHeader(mark, deliverNewEntries(count, noAck, false));
+        int replyStartIndex = reply.size();
+        reply.insertArrayHeader(replyStartIndex, deliverNewEntries(entriesMax, noAck, false));
         markStreamChanged();
     }
 
@@ -137,29 +137,33 @@ final class StreamDelivery {
     /// group has not received yet. Each entry also contains the milliseconds since its last delivery, and how often
     /// it was delivered.
     ///
-    /// @param count the maximum number of entries; 0 for no limit
-    void claimIdleAndReply(IdleEntries idle, long count, boolean noAck) {
+    /// @param entriesMax the maximum number of entries; 0 for no limit
+    void claimIdleAndReply(IdleEntries idleEntries, long entriesMax, boolean noAck) {
         ensureConsumerExists();
-        var reader = findOrCreateConsumer();
+        var readingConsumer = findOrCreateConsumer();
         var reply = call.reply();
-        int mark = reply.size();
-        int claimed = 0;
-        for (var pending : idle.oldestFirst()) {
-            if (!tryReserveNextEntry(claimed)) {
+        int replyStartIndex = reply.size();
+        int claimedCount = 0;
+        for (var pending : idleEntries.oldestFirst()) {
+            if (!tryReserveNextEntry(claimedCount)) {
                 break;
             }
             var entry = stream.entries(pending.id(), pending.id());
             entry.next();
             replyWithDeliveryInfo(entry, nowMs - pending.deliveredMs(), pending.deliveryCount());
             var id = pending.id();
-            stream.groups().recordDelivery(group, reader, id.ms(), id.seq(), nowMs, pending.deliveryCount() + 1);
-            reader.setActiveTimeMs(nowMs);
+            stream.groups()
+                    .recordDelivery(group, readingConsumer, id.ms(), id.seq(), nowMs, pending.deliveryCount() + 1);
+            readingConsumer.setActiveTimeMs(nowMs);
             journalClaim(id, nowMs, pending.deliveryCount() + 1);
-            claimed++;
+            claimedCount++;
         }
-        boolean isFull = claimed == IdleEntries.CLAIMED_ENTRIES_MAX || (count > 0 && claimed == count);
-        int fresh = isFull || !hasNewEntries() ? 0 : deliverNewEntries(count == 0 ? 0 : count - claimed, noAck, true);
-        reply.insertArrayHeader(mark, claimed + fresh);
+        boolean hasReachedLimit =
+                claimedCount == IdleEntries.CLAIMED_ENTRIES_MAX || (entriesMax > 0 && claimedCount == entriesMax);
+        int newEntryCount = hasReachedLimit || !hasNewEntries()
+                ? 0
+                : deliverNewEntries(entriesMax == 0 ? 0 : entriesMax - claimedCount, noAck, true);
+        reply.insertArrayHeader(replyStartIndex, claimedCount + newEntryCount);
         markStreamChanged();
     }
 
@@ -172,69 +176,70 @@ final class StreamDelivery {
 
     /// Whether there are entries that the group has not received yet.
     boolean hasNewEntries() {
-        var last = group.lastDeliveredId();
-        return !last.equals(StreamId.MAX)
-                && stream.entries(last.next(), StreamId.MAX).next();
+        var lastDeliveredId = group.lastDeliveredId();
+        return !lastDeliveredId.equals(StreamId.MAX)
+                && stream.entries(lastDeliveredId.next(), StreamId.MAX).next();
     }
 
     /// Adds the entries that the group has not received yet to the reply, and returns their number.
-    private int deliverNewEntries(long count, boolean noAck, boolean showsDelivery) {
-        var reader = findOrCreateConsumer();
+    private int deliverNewEntries(long entriesMax, boolean noAck, boolean withDeliveryInfo) {
+        var readingConsumer = findOrCreateConsumer();
         if (!noAck) {
-            reader.setActiveTimeMs(nowMs);
+            readingConsumer.setActiveTimeMs(nowMs);
         }
-        var from = group.lastDeliveredId().next();
-        int shown = 0;
-        var entries = stream.entries(from, StreamId.MAX);
-        while ((count == 0 || shown < count) && entries.next() && tryReserveNextEntry(shown)) {
-            if (showsDelivery) {
+        var firstId = group.lastDeliveredId().next();
+        int repliedCount = 0;
+        var entries = stream.entries(firstId, StreamId.MAX);
+        while ((entriesMax == 0 || repliedCount < entriesMax) && entries.next() && tryReserveNextEntry(repliedCount)) {
+            if (withDeliveryInfo) {
                 replyWithDeliveryInfo(entries, 0, 0);
             } else {
                 StreamIds.replyEntry(call.reply(), entries);
             }
             stream.groups().advanceReadPosition(group, entries.idMs(), entries.idSeq());
             if (!noAck) {
-                stream.groups().recordDelivery(group, reader, entries.idMs(), entries.idSeq(), nowMs, 1);
+                stream.groups().recordDelivery(group, readingConsumer, entries.idMs(), entries.idSeq(), nowMs, 1);
             }
-            shown++;
+            repliedCount++;
         }
         if (!noAck) {
-            journalNewDeliveries(from, shown);
+            journalNewDeliveries(firstId, repliedCount);
         } else if (isConsumerNew) {
             journalCreateConsumer();
         }
         journalLastDeliveredId();
-        return shown;
+        return repliedCount;
     }
 
-    private void journalNewDeliveries(StreamId from, int entryCount) {
-        var entries = stream.entries(from, StreamId.MAX);
-        var record = call.journalRecord();
-        int left = 0;
+    private void journalNewDeliveries(StreamId firstId, int entryCount) {
+        var entries = stream.entries(firstId, StreamId.MAX);
+        var journalRecord = call.journalRecord();
+        int idsLeftInRecord = 0;
         for (int i = 0; i < entryCount && entries.next(); i++) {
-            if (left == 0) {
-                left = Math.min(IDS_PER_XCLAIM_MAX, entryCount - i);
-                record = beginXclaimRecord(left);
+            if (idsLeftInRecord == 0) {
+                idsLeftInRecord = Math.min(IDS_PER_XCLAIM_MAX, entryCount - i);
+                journalRecord = beginXclaimRecord(idsLeftInRecord);
             }
-            record.bulk(entries.idText());
-            if (--left == 0) {
-                endXclaimRecord(record, nowMs, 1);
+            journalRecord.bulk(entries.idText());
+            if (--idsLeftInRecord == 0) {
+                endXclaimRecord(journalRecord, nowMs, 1);
             }
         }
     }
 
     /// Replies with an array of the consumer's unacknowledged entries after the given id, with nil for a deleted entry.
-    void replyPendingEntries(StreamId after, long count) {
+    void replyPendingEntries(StreamId afterId, long entriesMax) {
         ensureConsumerExists();
-        var reader = findOrCreateConsumer();
+        var readingConsumer = findOrCreateConsumer();
         var reply = call.reply();
-        int mark = reply.size();
-        int shown = 0;
-        var pending = stream.groups().pendingFrom(reader, after.equals(StreamId.MAX) ? after : after.next());
-        while (!after.equals(StreamId.MAX)
-                && (count == 0 || shown < count)
+        int replyStartIndex = reply.size();
+        int repliedCount = 0;
+        var pending =
+                stream.groups().pendingFrom(readingConsumer, afterId.equals(StreamId.MAX) ? afterId : afterId.next());
+        while (!afterId.equals(StreamId.MAX)
+                && (entriesMax == 0 || repliedCount < entriesMax)
                 && pending.next()
-                && tryReserveNextEntry(shown)) {
+                && tryReserveNextEntry(repliedCount)) {
             var entry = stream.entries(pending.id(), pending.id());
             if (entry.next()) {
                 StreamIds.replyEntry(reply, entry);
@@ -245,9 +250,9 @@ final class StreamDelivery {
                 reply.bulk(pending.idText());
                 reply.nilArray();
             }
-            shown++;
+            repliedCount++;
         }
-        reply.insertArrayHeader(mark, shown);
+        reply.insertArrayHeader(replyStartIndex, repliedCount);
         markStreamChanged();
     }
 
@@ -266,32 +271,32 @@ final class StreamDelivery {
     }
 
     void journalCreateConsumer() {
-        var record = call.journalAs(5);
-        record.bulk(JournalKeywords.XGROUP);
-        record.bulk("CREATECONSUMER");
-        record.bulk(key);
-        record.bulk(group.name());
-        record.bulk(consumerName);
+        var journalRecord = call.journalAs(5);
+        journalRecord.bulk(JournalKeywords.XGROUP);
+        journalRecord.bulk("CREATECONSUMER");
+        journalRecord.bulk(key);
+        journalRecord.bulk(group.name());
+        journalRecord.bulk(consumerName);
     }
 
     /// Journals how far the group has read.
     void journalLastDeliveredId() {
-        var record = call.journalAs(7);
-        record.bulk(JournalKeywords.XGROUP);
-        record.bulk("SETID");
-        record.bulk(key);
-        record.bulk(group.name());
-        record.bulk(stream.idText(group.lastDeliveredId()));
-        record.bulk("ENTRIESREAD");
-        record.bulk(group.entriesRead());
+        var journalRecord = call.journalAs(7);
+        journalRecord.bulk(JournalKeywords.XGROUP);
+        journalRecord.bulk("SETID");
+        journalRecord.bulk(key);
+        journalRecord.bulk(group.name());
+        journalRecord.bulk(stream.idText(group.lastDeliveredId()));
+        journalRecord.bulk("ENTRIESREAD");
+        journalRecord.bulk(group.entriesRead());
     }
 
     /// Journals that an entry is pending for the consumer. If the entry was deleted, the record removes it from the
     /// pending entries instead.
     void journalClaim(Slice id, long deliveredMs, long deliveryCount) {
-        var record = beginXclaimRecord(1);
-        record.bulk(id);
-        endXclaimRecord(record, deliveredMs, deliveryCount);
+        var journalRecord = beginXclaimRecord(1);
+        journalRecord.bulk(id);
+        endXclaimRecord(journalRecord, deliveredMs, deliveryCount);
     }
 
     /// Like [#journalClaim(Slice, long, long)].
@@ -300,23 +305,23 @@ final class StreamDelivery {
     }
 
     private RespWriter beginXclaimRecord(int idCount) {
-        var record = call.journalAs(5 + idCount + 8);
-        record.bulk(JournalKeywords.XCLAIM);
-        record.bulk(key);
-        record.bulk(group.name());
-        record.bulk(consumerName);
-        record.bulk(0);
-        return record;
+        var journalRecord = call.journalAs(5 + idCount + 8);
+        journalRecord.bulk(JournalKeywords.XCLAIM);
+        journalRecord.bulk(key);
+        journalRecord.bulk(group.name());
+        journalRecord.bulk(consumerName);
+        journalRecord.bulk(0);
+        return journalRecord;
     }
 
-    private void endXclaimRecord(RespWriter record, long deliveredMs, long deliveryCount) {
-        record.bulk("TIME");
-        record.bulk(deliveredMs);
-        record.bulk("RETRYCOUNT");
-        record.bulk(deliveryCount);
-        record.bulk("FORCE");
-        record.bulk("JUSTID");
-        record.bulk("LASTID");
-        record.bulk(stream.idText(group.lastDeliveredId()));
+    private void endXclaimRecord(RespWriter journalRecord, long deliveredMs, long deliveryCount) {
+        journalRecord.bulk("TIME");
+        journalRecord.bulk(deliveredMs);
+        journalRecord.bulk("RETRYCOUNT");
+        journalRecord.bulk(deliveryCount);
+        journalRecord.bulk("FORCE");
+        journalRecord.bulk("JUSTID");
+        journalRecord.bulk("LASTID");
+        journalRecord.bulk(stream.idText(group.lastDeliveredId()));
     }
 }

@@ -43,50 +43,50 @@ public final class StreamGroupCommands implements Family {
     /// Replies with OK. The group will receive the entries after the id; `$` means the stream's last id. Journalled
     /// with the actual id in place of `$`.
     void xgroupCreate(Call call) {
-        boolean makesStream = false;
-        long read = StreamGroup.ENTRIES_READ_UNKNOWN;
+        boolean hasMkStream = false;
+        long entriesRead = StreamGroup.ENTRIES_READ_UNKNOWN;
         var options = call.optionsFrom(5);
         while (options.next()) {
             if (options.is("MKSTREAM")) {
-                makesStream = true;
+                hasMkStream = true;
             } else if (options.is("ENTRIESREAD") && options.hasArgumentsLeft(1)) {
-                read = requireValidEntriesRead(options.nextLong());
+                entriesRead = requireValidEntriesRead(options.nextLong());
             } else {
                 throw subcommandSyntaxError(call);
             }
         }
         var stream = call.streams();
-        if (!stream.openForWrite(call.at(2)) && !makesStream) {
+        if (!stream.openForWrite(call.at(2)) && !hasMkStream) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
-        var last = parseLastDeliveredId(call, stream);
+        var lastDeliveredId = parseLastDeliveredId(call, stream);
         if (stream.exists() && stream.content().findGroup(call.at(3)) != null) {
             throw CommandException.BUSY_GROUP;
         }
         if (!stream.exists()) {
             stream.createEmptyStream();
         }
-        stream.groups().create(call.at(3), last, read);
+        stream.groups().create(call.at(3), lastDeliveredId, entriesRead);
         stream.finishChanges(Event.XGROUP_CREATE);
         if (call.at(4).is("$")) {
-            var record = call.journalAs(8);
-            record.bulk(JournalKeywords.XGROUP);
-            record.bulk("CREATE");
-            record.bulk(call.at(2));
-            record.bulk(call.at(3));
-            record.bulk(stream.idText(last));
-            record.bulk("MKSTREAM");
-            record.bulk("ENTRIESREAD");
-            record.bulk(read);
+            var journalRecord = call.journalAs(8);
+            journalRecord.bulk(JournalKeywords.XGROUP);
+            journalRecord.bulk("CREATE");
+            journalRecord.bulk(call.at(2));
+            journalRecord.bulk(call.at(3));
+            journalRecord.bulk(stream.idText(lastDeliveredId));
+            journalRecord.bulk("MKSTREAM");
+            journalRecord.bulk("ENTRIESREAD");
+            journalRecord.bulk(entriesRead);
         }
         call.reply().ok();
     }
 
-    private static long requireValidEntriesRead(long given) {
-        if (given < StreamGroup.ENTRIES_READ_UNKNOWN) {
+    private static long requireValidEntriesRead(long entriesRead) {
+        if (entriesRead < StreamGroup.ENTRIES_READ_UNKNOWN) {
             throw CommandException.NEGATIVE_ENTRIES_READ;
         }
-        return given;
+        return entriesRead;
     }
 
     /// As in Redis: the error does not say what is wrong with the options (server.c, addReplySubcommandSyntaxError).
@@ -109,30 +109,31 @@ public final class StreamGroupCommands implements Family {
 
     /// Replies with OK. Journalled with the id in place of `$`.
     void xgroupSetid(Call call) {
-        long read = StreamGroup.ENTRIES_READ_UNKNOWN;
+        long entriesRead = StreamGroup.ENTRIES_READ_UNKNOWN;
         var options = call.optionsFrom(5);
         while (options.next()) {
             if (!options.is("ENTRIESREAD") || !options.hasArgumentsLeft(1)) {
                 throw subcommandSyntaxError(call);
             }
-            read = requireValidEntriesRead(options.nextLong());
+            entriesRead = requireValidEntriesRead(options.nextLong());
         }
         var stream = call.streams();
         var group = openGroupForWrite(call, stream);
         var id = call.at(4);
         // As in Redis, `-` and `+` are allowed for SETID, but not for CREATE.
-        var last = id.is("-") || id.is("+") ? StreamIds.parseRangeStart(id) : parseLastDeliveredId(call, stream);
-        stream.groups().setReadPosition(group, last, read);
+        var lastDeliveredId =
+                id.is("-") || id.is("+") ? StreamIds.parseRangeStart(id) : parseLastDeliveredId(call, stream);
+        stream.groups().setReadPosition(group, lastDeliveredId, entriesRead);
         stream.finishChanges(Event.XGROUP_SETID);
         if (call.at(4).is("$")) {
-            var record = call.journalAs(7);
-            record.bulk(JournalKeywords.XGROUP);
-            record.bulk("SETID");
-            record.bulk(call.at(2));
-            record.bulk(call.at(3));
-            record.bulk(stream.idText(last));
-            record.bulk("ENTRIESREAD");
-            record.bulk(read);
+            var journalRecord = call.journalAs(7);
+            journalRecord.bulk(JournalKeywords.XGROUP);
+            journalRecord.bulk("SETID");
+            journalRecord.bulk(call.at(2));
+            journalRecord.bulk(call.at(3));
+            journalRecord.bulk(stream.idText(lastDeliveredId));
+            journalRecord.bulk("ENTRIESREAD");
+            journalRecord.bulk(entriesRead);
         }
         call.reply().ok();
     }
@@ -198,14 +199,14 @@ public final class StreamGroupCommands implements Family {
         var stream = call.streams();
         var group = openGroupForWrite(call, stream);
         var consumer = group.findConsumer(call.at(4));
-        long pending = 0;
+        long pendingCount = 0;
         if (consumer != null) {
-            pending = consumer.pendingCount();
-            call.expectWork(pending);
+            pendingCount = consumer.pendingCount();
+            call.expectWork(pendingCount);
             stream.groups().deleteConsumer(group, consumer);
             stream.finishChanges(Event.XGROUP_DELCONSUMER);
         }
-        call.reply().integer(pending);
+        call.reply().integer(pendingCount);
     }
 
     final Command xgroupHelp = runs("xgroup|help", LOADING, STALE)
@@ -226,14 +227,14 @@ public final class StreamGroupCommands implements Family {
             call.reply().integer(0);
             return;
         }
-        int acknowledged = 0;
+        int acknowledgedCount = 0;
         for (var id : StreamCommands.parseIds(call, 3, call.count())) {
             if (stream.groups().acknowledge(group, id.ms(), id.seq())) {
-                acknowledged++;
+                acknowledgedCount++;
             }
         }
         stream.finishChangesSilently();
-        call.reply().integer(acknowledged);
+        call.reply().integer(acknowledgedCount);
     }
 
     final Command xackdel = writes("xackdel key group [KEEPREF|DELREF|ACKED] IDS numids:integer id [id ...]", FAST)
@@ -245,24 +246,24 @@ public final class StreamGroupCommands implements Family {
     /// Replies with an array, for each entry −1 if it was not pending, 1 if it was acknowledged and deleted, 2 if it
     /// was acknowledged and another group still refers to it.
     void xackdel(Call call) {
-        var asked = StreamCommands.Deletion.parse(call, 3);
+        var deletion = StreamCommands.Deletion.parse(call, 3);
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group != null) {
-            StreamTrimOptions.expectLookupWork(call, asked.ids().length);
+            StreamTrimOptions.expectLookupWork(call, deletion.ids().length);
         }
-        call.reply().array(asked.ids().length);
-        boolean isDeleted = false;
-        for (var id : asked.ids()) {
-            int result = -1;
+        call.reply().array(deletion.ids().length);
+        boolean isAnyDeleted = false;
+        for (var id : deletion.ids()) {
+            int replyCode = -1;
             if (group != null && stream.groups().acknowledge(group, id.ms(), id.seq())) {
-                result = StreamCommands.deleteEntry(stream, id, asked.referencePolicy());
-                isDeleted |= result == 1;
-                result = result == -1 ? 1 : result; // was deleted before
+                replyCode = StreamCommands.deleteEntry(stream, id, deletion.referencePolicy());
+                isAnyDeleted |= replyCode == 1;
+                replyCode = replyCode == -1 ? 1 : replyCode; // was deleted before
             }
-            call.reply().integer(result);
+            call.reply().integer(replyCode);
         }
-        if (isDeleted) {
+        if (isAnyDeleted) {
             stream.finishChanges(Event.XDEL);
         } else {
             stream.finishChangesSilently();

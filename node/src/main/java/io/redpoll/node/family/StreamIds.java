@@ -28,22 +28,23 @@ final class StreamIds {
         return id;
     }
 
-    /// Like [#parse(Slice, long)], but starts at index `from` and returns null if the text is not an id.
-    static @Nullable StreamId parseOrNull(Slice text, int from, long defaultSeq) {
+    /// Like [#parse(Slice, long)], but starts at index `startIndex` and returns null if the text is not an id.
+    static @Nullable StreamId parseOrNull(Slice text, int startIndex, long defaultSeq) {
         int length = text.length();
         if (length > ID_LENGTH_MAX) {
             return null;
         }
-        int dash = from;
-        while (dash < length && text.at(dash) != '-') {
-            dash++;
+        int dashIndex = startIndex;
+        while (dashIndex < length && text.at(dashIndex) != '-') {
+            dashIndex++;
         }
-        if (!isUnsignedLong(text, from, dash) || (dash < length && !isUnsignedLong(text, dash + 1, length))) {
+        if (!isUnsignedLong(text, startIndex, dashIndex)
+                || (dashIndex < length && !isUnsignedLong(text, dashIndex + 1, length))) {
             return null;
         }
         return new StreamId(
-                parseUnsignedLong(text, from, dash),
-                dash < length ? parseUnsignedLong(text, dash + 1, length) : defaultSeq);
+                parseUnsignedLong(text, startIndex, dashIndex),
+                dashIndex < length ? parseUnsignedLong(text, dashIndex + 1, length) : defaultSeq);
     }
 
     /// The start of an interval: an id, `-` or `+`; exclusive if it begins with `(`.
@@ -88,18 +89,18 @@ final class StreamIds {
     }
 
     /// As in Redis: an unsigned number of 64 bits, which may begin with blanks, a plus and zeros (util.c, string2ull).
-    static boolean isUnsignedLong(Slice text, int start, int to) {
-        int from = firstDigitIndex(text, start, to);
-        if (from == to) {
+    static boolean isUnsignedLong(Slice text, int start, int endIndex) {
+        int digitsStartIndex = firstDigitIndex(text, start, endIndex);
+        if (digitsStartIndex == endIndex) {
             return false;
         }
         long value = 0;
-        for (int i = from; i < to; i++) {
+        for (int i = digitsStartIndex; i < endIndex; i++) {
             int digit = text.at(i) - '0';
             if (digit < 0 || digit > 9) {
                 return false;
             }
-            if (i - from >= DIGITS_WITHOUT_OVERFLOW
+            if (i - digitsStartIndex >= DIGITS_WITHOUT_OVERFLOW
                     && (Long.compareUnsigned(value, Long.divideUnsigned(-1, 10)) > 0
                             || Long.compareUnsigned(value * 10 + digit, value * 10) < 0)) {
                 return false;
@@ -109,17 +110,17 @@ final class StreamIds {
         return true;
     }
 
-    private static int firstDigitIndex(Slice text, int from, int to) {
-        int at = from;
-        while (at < to && (text.at(at) == ' ' || (text.at(at) >= '\t' && text.at(at) <= '\r'))) {
-            at++;
+    private static int firstDigitIndex(Slice text, int startIndex, int endIndex) {
+        int index = startIndex;
+        while (index < endIndex && (text.at(index) == ' ' || (text.at(index) >= '\t' && text.at(index) <= '\r'))) {
+            index++;
         }
-        return at < to && text.at(at) == '+' ? at + 1 : at;
+        return index < endIndex && text.at(index) == '+' ? index + 1 : index;
     }
 
-    static long parseUnsignedLong(Slice text, int from, int to) {
+    static long parseUnsignedLong(Slice text, int startIndex, int endIndex) {
         long value = 0;
-        for (int i = firstDigitIndex(text, from, to); i < to; i++) {
+        for (int i = firstDigitIndex(text, startIndex, endIndex); i < endIndex; i++) {
             value = value * 10 + (text.at(i) - '0');
         }
         return value;
@@ -142,17 +143,18 @@ final class StreamIds {
         }
     }
 
-    /// Replies with an array of the next entries, at most `count` unless that is 0; returns how many there are.
-    static int replyEntries(Call call, StreamEntries entries, long count) {
+    /// Replies with an array of the next entries, at most `entriesMax` unless that is 0; returns how many there
+    /// are.
+    static int replyEntries(Call call, StreamEntries entries, long entriesMax) {
         var reply = call.reply();
-        int mark = reply.size();
-        int shown = 0;
-        while ((count == 0 || shown < count) && entries.next()) {
+        int replyStartIndex = reply.size();
+        int repliedCount = 0;
+        while ((entriesMax == 0 || repliedCount < entriesMax) && entries.next()) {
             replyEntry(call.reply(), entries);
-            shown++;
-            call.expectWork((long) STEPS_PER_REPLIED_ENTRY * shown);
+            repliedCount++;
+            call.expectWork((long) STEPS_PER_REPLIED_ENTRY * repliedCount);
         }
-        reply.insertArrayHeader(mark, shown);
-        return shown;
+        reply.insertArrayHeader(replyStartIndex, repliedCount);
+        return repliedCount;
     }
 }

@@ -24,7 +24,7 @@ import io.redpoll.proto.resp.RespWriter;
 
 /// XINFO: information about streams, their groups and consumers.
 public final class StreamInfoCommands implements Family {
-    private static final long DEFAULT_COUNT = 10;
+    private static final long DEFAULT_FULL_ENTRY_COUNT = 10;
 
     @Override
     public Group group() {
@@ -45,7 +45,7 @@ public final class StreamInfoCommands implements Family {
     void xinfoStream(Call call) {
         var stream = openExistingStream(call);
         boolean isFull = call.count() > 3;
-        long count = DEFAULT_COUNT;
+        long entriesMax = DEFAULT_FULL_ENTRY_COUNT;
         if (isFull) {
             boolean hasCount = call.count() == 6;
             if (!call.at(3).is("FULL")
@@ -54,8 +54,8 @@ public final class StreamInfoCommands implements Family {
                         call.at(0).toString(), call.at(1).toString());
             }
             if (hasCount) {
-                count = call.longAt(5);
-                count = count < 0 ? DEFAULT_COUNT : count;
+                entriesMax = call.longAt(5);
+                entriesMax = entriesMax < 0 ? DEFAULT_FULL_ENTRY_COUNT : entriesMax;
             }
         }
         var content = stream.content();
@@ -79,8 +79,8 @@ public final class StreamInfoCommands implements Family {
         }
         if (isFull) {
             reply.bulk("entries");
-            StreamIds.replyEntries(call, stream.entries(StreamId.MIN, StreamId.MAX), count);
-            replyGroups(call, stream, content, count);
+            StreamIds.replyEntries(call, stream.entries(StreamId.MIN, StreamId.MAX), entriesMax);
+            replyGroups(call, stream, content, entriesMax);
         } else {
             reply.bulk("groups");
             reply.integer(content.groupCount());
@@ -127,17 +127,18 @@ public final class StreamInfoCommands implements Family {
         }
     }
 
-    private static void replyGroups(Call call, Streams stream, StreamContent content, long count) {
+    private static void replyGroups(Call call, Streams stream, StreamContent content, long entriesMax) {
         var reply = call.reply();
         reply.bulk("groups");
         reply.array(content.groupCount());
-        long steps = 0;
+        long workSteps = 0;
         for (int i = 0; i < content.groupCount(); i++) {
             var group = content.group(i);
-            long shownMax =
-                    count == 0 ? Long.MAX_VALUE : Math.min(count, Integer.MAX_VALUE) * (1L + group.consumerCount());
-            steps += 1L + group.consumerCount() + Math.min(shownMax, 2 * group.pendingCount());
-            call.expectWork(steps);
+            long repliedPendingMax = entriesMax == 0
+                    ? Long.MAX_VALUE
+                    : Math.min(entriesMax, Integer.MAX_VALUE) * (1L + group.consumerCount());
+            workSteps += 1L + group.consumerCount() + Math.min(repliedPendingMax, 2 * group.pendingCount());
+            call.expectWork(workSteps);
             reply.map(7);
             reply.bulk("name");
             reply.bulk(group.name());
@@ -146,16 +147,16 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("pel-count");
             reply.integer(group.pendingCount());
             reply.bulk("pending");
-            replyPending(reply, group.pendingEntries(), count, true);
+            replyPending(reply, group.pendingEntries(), entriesMax, true);
             reply.bulk("consumers");
             reply.array(group.consumerCount());
             for (int c = 0; c < group.consumerCount(); c++) {
-                replyConsumer(reply, group.consumer(c), count);
+                replyConsumer(reply, group.consumer(c), entriesMax);
             }
         }
     }
 
-    private static void replyConsumer(RespWriter reply, StreamConsumer consumer, long count) {
+    private static void replyConsumer(RespWriter reply, StreamConsumer consumer, long entriesMax) {
         reply.map(5);
         reply.bulk("name");
         reply.bulk(consumer.name());
@@ -166,13 +167,13 @@ public final class StreamInfoCommands implements Family {
         reply.bulk("pel-count");
         reply.integer(consumer.pendingCount());
         reply.bulk("pending");
-        replyPending(reply, consumer.pendingEntries(), count, false);
+        replyPending(reply, consumer.pendingEntries(), entriesMax, false);
     }
 
-    private static void replyPending(RespWriter reply, PendingEntries pending, long count, boolean withConsumer) {
-        int mark = reply.size();
-        int shown = 0;
-        while ((count == 0 || shown < count) && pending.next()) {
+    private static void replyPending(RespWriter reply, PendingEntries pending, long entriesMax, boolean withConsumer) {
+        int replyStartIndex = reply.size();
+        int repliedCount = 0;
+        while ((entriesMax == 0 || repliedCount < entriesMax) && pending.next()) {
             reply.array(withConsumer ? 4 : 3);
             reply.bulk(pending.idText());
             if (withConsumer) {
@@ -180,9 +181,9 @@ public final class StreamInfoCommands implements Family {
             }
             reply.integer(pending.deliveredAtMs());
             reply.integer(pending.deliveryCount());
-            shown++;
+            repliedCount++;
         }
-        reply.insertArrayHeader(mark, shown);
+        reply.insertArrayHeader(replyStartIndex, repliedCount);
     }
 
     private static void replyEntriesReadAndLag(RespWriter reply, StreamContent content, StreamGroup group) {

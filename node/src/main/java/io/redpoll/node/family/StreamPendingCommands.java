@@ -39,42 +39,44 @@ public final class StreamPendingCommands implements Family {
     /// number of pending entries. With a range, replies with an array: for each entry its id, its consumer, the
     /// milliseconds since its last delivery, and how often it was delivered.
     void xpending(Call call) {
-        boolean isRange = call.count() > 3;
+        boolean isExtendedForm = call.count() > 3;
         long minIdleMs = 0;
-        int at = 3;
-        if (isRange && (call.count() < 6 || call.count() > 9)) {
+        int rangeStartIndex = 3;
+        if (isExtendedForm && (call.count() < 6 || call.count() > 9)) {
             throw SYNTAX;
         }
-        if (isRange && call.at(3).is("IDLE")) {
+        if (isExtendedForm && call.at(3).is("IDLE")) {
             minIdleMs = call.longAt(4);
             if (call.count() < 8) {
                 throw SYNTAX;
             }
-            at = 5;
+            rangeStartIndex = 5;
         }
-        long count = isRange ? Math.max(0, call.longAt(at + 2)) : 0;
-        var from = isRange ? StreamIds.parseRangeStart(call.at(at)) : StreamId.MIN;
-        var to = isRange ? StreamIds.parseRangeEnd(call.at(at + 1)) : StreamId.MAX;
+        long count = isExtendedForm ? Math.max(0, call.longAt(rangeStartIndex + 2)) : 0;
+        var startId = isExtendedForm ? StreamIds.parseRangeStart(call.at(rangeStartIndex)) : StreamId.MIN;
+        var endId = isExtendedForm ? StreamIds.parseRangeEnd(call.at(rangeStartIndex + 1)) : StreamId.MAX;
         var stream = call.streams();
         var group = stream.open(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
             throw noKeyOrGroupError(call);
         }
-        if (isRange) {
-            var name = at + 3 < call.count() ? call.at(at + 3) : null;
-            var consumer = name == null ? null : group.findConsumer(name);
-            if (name != null && consumer == null) {
+        if (isExtendedForm) {
+            var consumerName = rangeStartIndex + 3 < call.count() ? call.at(rangeStartIndex + 3) : null;
+            var consumer = consumerName == null ? null : group.findConsumer(consumerName);
+            if (consumerName != null && consumer == null) {
                 call.reply().array(0);
                 return;
             }
             var pending = consumer == null
-                    ? stream.groups().pendingFrom(group, from)
-                    : stream.groups().pendingFrom(consumer, from);
+                    ? stream.groups().pendingFrom(group, startId)
+                    : stream.groups().pendingFrom(consumer, startId);
             long nowMs = call.nowMs();
-            int mark = call.reply().size();
-            int shown = 0;
-            for (long seen = 1; shown < count && pending.next() && !pending.id().isAfter(to); seen++) {
-                call.expectWork(seen);
+            int replyStartIndex = call.reply().size();
+            int repliedCount = 0;
+            for (long visitedCount = 1;
+                    repliedCount < count && pending.next() && !pending.id().isAfter(endId);
+                    visitedCount++) {
+                call.expectWork(visitedCount);
                 long idleMs = Math.max(0, nowMs - pending.deliveredAtMs());
                 if (idleMs < minIdleMs) {
                     continue;
@@ -84,9 +86,9 @@ public final class StreamPendingCommands implements Family {
                 call.reply().bulk(pending.consumerName());
                 call.reply().integer(idleMs);
                 call.reply().integer(pending.deliveryCount());
-                shown++;
+                repliedCount++;
             }
-            call.reply().insertArrayHeader(mark, shown);
+            call.reply().insertArrayHeader(replyStartIndex, repliedCount);
         } else {
             call.expectWork(group.consumerCount());
             replyPendingSummary(call.reply(), stream, group);
@@ -107,22 +109,22 @@ public final class StreamPendingCommands implements Family {
             reply.nilArray();
             return;
         }
-        var first = group.pendingEntries();
-        first.next();
-        reply.bulk(first.idText());
+        var pendingEntries = group.pendingEntries();
+        pendingEntries.next();
+        reply.bulk(pendingEntries.idText());
         reply.bulk(stream.idText(stream.groups().lastPendingId(group)));
-        int mark = reply.size();
-        int shown = 0;
+        int replyStartIndex = reply.size();
+        int repliedCount = 0;
         for (int i = 0; i < group.consumerCount(); i++) {
             var consumer = group.consumer(i);
             if (consumer.pendingCount() > 0) {
                 reply.array(2);
                 reply.bulk(consumer.name());
                 reply.bulk(consumer.pendingCount());
-                shown++;
+                repliedCount++;
             }
         }
-        reply.insertArrayHeader(mark, shown);
+        reply.insertArrayHeader(replyStartIndex, repliedCount);
     }
 
     final Command xclaim = writes(
@@ -143,33 +145,33 @@ public final class StreamPendingCommands implements Family {
         if (group == null) {
             throw noKeyOrGroupError(call);
         }
-        var asked = new Claim(call, stream.nowMs());
-        call.expectWork(asked.ids.length * stream.workStepsPerEntryReply());
+        var claimOptions = new Claim(call, stream.nowMs());
+        call.expectWork(claimOptions.ids.length * stream.workStepsPerEntryReply());
         StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
-        delivery.reserveForClaims(asked.ids.length + 2L); // also for the consumer and its record
-        boolean isLastSet = asked.lastId.isAfter(group.lastDeliveredId());
-        if (isLastSet) {
-            stream.groups().setReadPosition(group, asked.lastId, group.entriesRead());
+        delivery.reserveForClaims(claimOptions.ids.length + 2L); // also for the consumer and its record
+        boolean advancesLastDeliveredId = claimOptions.lastId.isAfter(group.lastDeliveredId());
+        if (advancesLastDeliveredId) {
+            stream.groups().setReadPosition(group, claimOptions.lastId, group.entriesRead());
         }
-        if (asked.isFromSnapshot) {
-            restorePendingEntries(call, group, delivery, asked);
+        if (claimOptions.isFromSnapshot) {
+            restorePendingEntries(call, group, delivery, claimOptions);
             return;
         }
         delivery.ensureConsumerExists();
-        int recorded = call.journalledCommandCount();
-        int mark = call.reply().size();
-        int shown = 0;
-        for (int i = 0; i < asked.ids.length; i++) {
-            var id = asked.ids[i];
+        int journalledCountBefore = call.journalledCommandCount();
+        int replyStartIndex = call.reply().size();
+        int repliedCount = 0;
+        for (int i = 0; i < claimOptions.ids.length; i++) {
+            var id = claimOptions.ids[i];
             if (!(i == 0 ? stream.hasEntry(id) : stream.seekToEntry(id))) {
                 removeIfPending(stream, group, delivery, id);
-            } else if (tryClaimEntry(call, stream, group, delivery, asked, id)) {
-                shown++;
+            } else if (tryClaimEntry(call, stream, group, delivery, claimOptions, id)) {
+                repliedCount++;
             }
         }
-        call.reply().insertArrayHeader(mark, shown);
-        if (isLastSet && call.journalledCommandCount() == recorded) {
+        call.reply().insertArrayHeader(replyStartIndex, repliedCount);
+        if (advancesLastDeliveredId && call.journalledCommandCount() == journalledCountBefore) {
             delivery.journalLastDeliveredId();
         }
         delivery.markStreamChanged();
@@ -183,7 +185,7 @@ public final class StreamPendingCommands implements Family {
         for (var id : options.ids) {
             call.streams()
                     .groups()
-                    .recordDelivery(group, consumer, id.ms(), id.seq(), options.deliveredMs, options.retryCount);
+                    .recordDelivery(group, consumer, id.ms(), id.seq(), options.deliveryTimeMs, options.retryCount);
         }
         call.reply().array(0);
         delivery.markStreamChanged();
@@ -200,22 +202,23 @@ public final class StreamPendingCommands implements Family {
     private static boolean tryClaimEntry(
             Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim options, StreamId id) {
         var pending = stream.groups().findPending(group, id);
-        if (pending == null && !options.force) {
+        if (pending == null && !options.hasForce) {
             return false;
         }
-        long count = 1;
+        long deliveryCount = 1;
         if (pending != null) {
-            count = pending.deliveryCount();
+            deliveryCount = pending.deliveryCount();
             if (options.minIdleMs > 0 && options.nowMs - pending.deliveredAtMs() < options.minIdleMs) {
                 return false;
             }
         }
         if (options.retryCount != NO_RETRY_COUNT) {
-            count = options.retryCount;
-        } else if (!options.justId) {
-            count++;
+            deliveryCount = options.retryCount;
+        } else if (!options.repliesIdsOnly) {
+            deliveryCount++;
         }
-        assignToConsumer(call, stream, group, delivery, id, options.deliveredMs, count, options.justId);
+        assignToConsumer(
+                call, stream, group, delivery, id, options.deliveryTimeMs, deliveryCount, options.repliesIdsOnly);
         return true;
     }
 
@@ -227,11 +230,11 @@ public final class StreamPendingCommands implements Family {
             StreamId id,
             long deliveredMs,
             long deliveryCount,
-            boolean justId) {
+            boolean repliesIdsOnly) {
         var consumer = delivery.findOrCreateConsumer();
         consumer.setActiveTimeMs(stream.nowMs());
         stream.groups().recordDelivery(group, consumer, id.ms(), id.seq(), deliveredMs, deliveryCount);
-        if (justId) {
+        if (repliesIdsOnly) {
             call.reply().bulk(stream.idText(id));
         } else {
             var entry = stream.entries(id, id);
@@ -258,38 +261,38 @@ public final class StreamPendingCommands implements Family {
         private final long nowMs;
         private final long minIdleMs;
         private final StreamId[] ids;
-        private long deliveredMs;
+        private long deliveryTimeMs;
         private long retryCount = NO_RETRY_COUNT;
-        private boolean force;
+        private boolean hasForce;
 
         /// Whether a node has written FORCE twice: the entry becomes pending even if the stream does not have it.
         private boolean isFromSnapshot;
 
-        private boolean justId;
+        private boolean repliesIdsOnly;
         private StreamId lastId = StreamId.MIN;
 
         Claim(Call call, long nowMs) {
             this.nowMs = nowMs;
             boolean isReplayed = call.nowMs() != nowMs;
             this.minIdleMs = parseMinIdleMs(call, "XCLAIM");
-            int end = 5;
-            while (end < call.count() && StreamIds.parseOrNull(call.at(end), 0, 0) != null) {
-                end++;
+            int idsEndIndex = 5;
+            while (idsEndIndex < call.count() && StreamIds.parseOrNull(call.at(idsEndIndex), 0, 0) != null) {
+                idsEndIndex++;
             }
-            this.ids = StreamCommands.parseIds(call, 5, end);
-            this.deliveredMs = nowMs;
-            var options = call.optionsFrom(end);
+            this.ids = StreamCommands.parseIds(call, 5, idsEndIndex);
+            this.deliveryTimeMs = nowMs;
+            var options = call.optionsFrom(idsEndIndex);
             while (options.next()) {
                 var word = options.currentArgument();
                 if (options.is("FORCE")) {
-                    isFromSnapshot = force && retryCount != NO_RETRY_COUNT && call.isFromJournal();
-                    force = true;
+                    isFromSnapshot = hasForce && retryCount != NO_RETRY_COUNT && call.isFromJournal();
+                    hasForce = true;
                 } else if (options.is("JUSTID")) {
-                    justId = true;
+                    repliesIdsOnly = true;
                 } else if (options.is("IDLE") && options.hasArgumentsLeft(1)) {
-                    deliveredMs = nowMs - parseOptionValue(options.value(), "IDLE option");
+                    deliveryTimeMs = nowMs - parseOptionValue(options.value(), "IDLE option");
                 } else if (options.is("TIME") && options.hasArgumentsLeft(1)) {
-                    deliveredMs = parseOptionValue(options.value(), "TIME option");
+                    deliveryTimeMs = parseOptionValue(options.value(), "TIME option");
                 } else if (options.is("RETRYCOUNT") && options.hasArgumentsLeft(1)) {
                     retryCount = Math.max(NO_RETRY_COUNT, parseOptionValue(options.value(), "RETRYCOUNT option"));
                 } else if (options.is("LASTID") && options.hasArgumentsLeft(1)) {
@@ -300,8 +303,8 @@ public final class StreamPendingCommands implements Family {
             }
             // As in Redis, a negative or future delivery time is replaced by the current time (t_stream.c,
             // xclaimCommand). A replayed command keeps a future time, because the master's clock may be ahead.
-            if (deliveredMs < 0 || (deliveredMs > nowMs && !isReplayed)) {
-                deliveredMs = nowMs;
+            if (deliveryTimeMs < 0 || (deliveryTimeMs > nowMs && !isReplayed)) {
+                deliveryTimeMs = nowMs;
             }
         }
 
@@ -335,71 +338,78 @@ public final class StreamPendingCommands implements Family {
     /// their ids); and the ids of deleted entries that are no longer pending. Journalled as XCLAIM.
     void xautoclaim(Call call) {
         long minIdleMs = parseMinIdleMs(call, "XAUTOCLAIM");
-        var from = StreamIds.parseRangeStart(call.at(5));
-        long wanted = 100;
-        boolean justId = false;
+        var startId = StreamIds.parseRangeStart(call.at(5));
+        long requestedCount = 100;
+        boolean repliesIdsOnly = false;
         var options = call.optionsFrom(6);
         while (options.next()) {
             if (options.is("COUNT") && options.hasArgumentsLeft(1)) {
-                var given = options.value();
-                wanted = given.isLong() ? given.toLong() : 0;
-                if (wanted < 1 || wanted > Long.MAX_VALUE / (2 * Long.BYTES)) {
+                var countText = options.value();
+                requestedCount = countText.isLong() ? countText.toLong() : 0;
+                if (requestedCount < 1 || requestedCount > Long.MAX_VALUE / (2 * Long.BYTES)) {
                     throw CommandException.CLAIM_COUNT_NOT_POSITIVE;
                 }
             } else if (options.is("JUSTID")) {
-                justId = true;
+                repliesIdsOnly = true;
             } else {
                 throw SYNTAX;
             }
         }
-        int count = (int) Math.min(wanted, IdleEntries.CLAIMED_ENTRIES_MAX);
+        int remainingCount = (int) Math.min(requestedCount, IdleEntries.CLAIMED_ENTRIES_MAX);
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
             throw noKeyOrGroupError(call);
         }
         call.expectWork((StreamDelivery.STEPS_PER_DELIVERY + stream.workStepsPerEntryReply())
-                * Math.min(count, group.pendingCount()));
+                * Math.min(remainingCount, group.pendingCount()));
         StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
-        delivery.reserveForClaims(Math.min(count, group.pendingCount()));
+        delivery.reserveForClaims(Math.min(remainingCount, group.pendingCount()));
         delivery.ensureConsumerExists();
-        var deleted = new ArrayList<StreamId>();
+        var deletedIds = new ArrayList<StreamId>();
         long nowMs = stream.nowMs();
         var reply = call.reply();
         reply.array(3);
-        int mark = reply.size();
-        int shown = 0;
-        var next = from;
+        int replyStartIndex = reply.size();
+        int repliedCount = 0;
+        var nextId = startId;
         boolean isAtEnd = false;
-        for (int attempts = count * AUTOCLAIM_ATTEMPTS_FACTOR; !isAtEnd; attempts--) {
-            var pending = stream.groups().pendingFrom(group, next);
+        for (int attemptsLeft = remainingCount * AUTOCLAIM_ATTEMPTS_FACTOR; !isAtEnd; attemptsLeft--) {
+            var pending = stream.groups().pendingFrom(group, nextId);
             if (!pending.next()) {
                 isAtEnd = true;
                 break;
             }
-            next = pending.id();
-            if (attempts == 0 || count == 0) {
+            nextId = pending.id();
+            if (attemptsLeft == 0 || remainingCount == 0) {
                 break;
             }
-            var id = next;
+            var id = nextId;
             if (!stream.hasEntry(id)) {
                 removeFromPending(stream, group, delivery, id, pending.deliveredAtMs(), pending.deliveryCount());
-                deleted.add(id);
-                count--;
+                deletedIds.add(id);
+                remainingCount--;
             } else if (nowMs - pending.deliveredAtMs() >= minIdleMs) {
                 assignToConsumer(
-                        call, stream, group, delivery, id, nowMs, pending.deliveryCount() + (justId ? 0 : 1), justId);
-                shown++;
-                count--;
+                        call,
+                        stream,
+                        group,
+                        delivery,
+                        id,
+                        nowMs,
+                        pending.deliveryCount() + (repliesIdsOnly ? 0 : 1),
+                        repliesIdsOnly);
+                repliedCount++;
+                remainingCount--;
             }
             isAtEnd = id.equals(StreamId.MAX);
-            next = id.next();
+            nextId = id.next();
         }
-        reply.insertArrayHeader(mark, shown);
-        reply.array(deleted.size());
-        deleted.forEach(id -> reply.bulk(stream.idText(id)));
-        reply.insertBulk(mark, stream.idText(isAtEnd ? StreamId.MIN : next));
+        reply.insertArrayHeader(replyStartIndex, repliedCount);
+        reply.array(deletedIds.size());
+        deletedIds.forEach(id -> reply.bulk(stream.idText(id)));
+        reply.insertBulk(replyStartIndex, stream.idText(isAtEnd ? StreamId.MIN : nextId));
         delivery.markStreamChanged();
     }
 }

@@ -42,19 +42,20 @@ public final class StreamProducerCommands implements Family {
         if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;
         }
-        int seconds = 0;
+        int retentionSeconds = 0;
         int idsMax = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("IDMP-DURATION") && options.hasArgumentsLeft(1)) {
-                seconds = parseLimit(options, "IDMP-DURATION", seconds, IDMP_DURATION_SECONDS_MAX, "seconds");
+                retentionSeconds =
+                        parseLimit(options, "IDMP-DURATION", retentionSeconds, IDMP_DURATION_SECONDS_MAX, "seconds");
             } else if (options.is("IDMP-MAXSIZE") && options.hasArgumentsLeft(1)) {
                 idsMax = parseLimit(options, "IDMP-MAXSIZE", idsMax, IDMP_IDS_MAX, "entries");
             } else {
                 throw SYNTAX;
             }
         }
-        if (seconds == 0 && idsMax == 0) {
+        if (retentionSeconds == 0 && idsMax == 0) {
             throw CommandException.error("At least one parameter must be specified");
         }
         var producers = stream.content().producers();
@@ -62,22 +63,22 @@ public final class StreamProducerCommands implements Family {
             call.expectWork(producers.producerCount());
             call.expectWork(producers.idCount());
         }
-        boolean needsLimits = usesConfiguredIdmpLimits(stream);
-        stream.producerIds().setRetention(seconds, idsMax);
-        if (needsLimits) {
+        boolean mustJournalLimits = usesConfiguredIdmpLimits(stream);
+        stream.producerIds().setRetention(retentionSeconds, idsMax);
+        if (mustJournalLimits) {
             journalIdmpLimits(call);
         }
         stream.finishChangesSilently();
         call.reply().ok();
     }
 
-    private static int parseLimit(Options options, String name, int previousValue, int max, String unit) {
+    private static int parseLimit(Options options, String optionName, int previousValue, int max, String unit) {
         if (previousValue != 0) {
-            throw CommandException.error(name + " specified multiple times");
+            throw CommandException.error(optionName + " specified multiple times");
         }
         long limit = options.nextLong();
         if (limit < 1 || limit > max) {
-            throw CommandException.error(name + " must be between 1 and " + max + " " + unit);
+            throw CommandException.error(optionName + " must be between 1 and " + max + " " + unit);
         }
         return (int) limit;
     }
@@ -90,50 +91,50 @@ public final class StreamProducerCommands implements Family {
     /// Replies with OK. In the journal it follows XADD.
     void xidmprecord(Call call) {
         var producer = call.at(2);
-        var id = call.at(3);
+        var idempotentId = call.at(3);
         if (producer.isEmpty()) {
             throw CommandException.error("producer ID must be non-empty");
         }
-        if (id.isEmpty()) {
+        if (idempotentId.isEmpty()) {
             throw CommandException.error("idempotent ID must be non-empty");
         }
-        var entry = StreamIds.parse(call.at(4), 0);
+        var entryId = StreamIds.parse(call.at(4), 0);
         var stream = call.streams();
         if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;
         }
         if (!call.isReplicatedOrReplayed()) {
-            if (!stream.hasEntry(entry)) {
+            if (!stream.hasEntry(entryId)) {
                 throw CommandException.error("No such message in stream");
             }
-            var known = stream.producerIds().findEntryId(producer, id);
-            if (known != null && !known.equals(entry)) {
+            var existingEntryId = stream.producerIds().findEntryId(producer, idempotentId);
+            if (existingEntryId != null && !existingEntryId.equals(entryId)) {
                 throw CommandException.error("IID already exists for this producer with a different stream ID");
             }
-            if (known != null) {
+            if (existingEntryId != null) {
                 call.reply().ok();
                 return;
             }
         }
-        recordIdempotentId(call, producer, id, entry);
+        recordIdempotentId(call, producer, idempotentId, entryId);
         stream.finishChangesSilently();
         call.reply().ok();
     }
 
     /// Adds a producer's id to the claimed stream, and journals that.
-    static void recordIdempotentId(Call call, Slice producer, Slice id, StreamId entry) {
+    static void recordIdempotentId(Call call, Slice producer, Slice idempotentId, StreamId entryId) {
         var stream = call.streams();
-        boolean needsLimits = usesConfiguredIdmpLimits(stream);
-        stream.producerIds().add(producer, id, entry);
-        if (needsLimits) {
+        boolean mustJournalLimits = usesConfiguredIdmpLimits(stream);
+        stream.producerIds().add(producer, idempotentId, entryId);
+        if (mustJournalLimits) {
             journalIdmpLimits(call);
         }
-        var record = call.journalAs(5);
-        record.bulk("XIDMPRECORD");
-        record.bulk(call.at(1));
-        record.bulk(producer);
-        record.bulk(id);
-        record.bulk(stream.idText(entry));
+        var journalRecord = call.journalAs(5);
+        journalRecord.bulk("XIDMPRECORD");
+        journalRecord.bulk(call.at(1));
+        journalRecord.bulk(producer);
+        journalRecord.bulk(idempotentId);
+        journalRecord.bulk(stream.idText(entryId));
     }
 
     /// Whether the stream will take its limits from the settings. A replay with other settings could keep many times
@@ -144,13 +145,13 @@ public final class StreamProducerCommands implements Family {
 
     private static void journalIdmpLimits(Call call) {
         var producers = Objects.requireNonNull(call.streams().content().producers());
-        var record = call.journalAs(6);
-        record.bulk("XCFGSET");
-        record.bulk(call.at(1));
-        record.bulk("IDMP-DURATION");
-        record.bulk(producers.retentionSeconds());
-        record.bulk("IDMP-MAXSIZE");
-        record.bulk(producers.idsPerProducerMax());
+        var journalRecord = call.journalAs(6);
+        journalRecord.bulk("XCFGSET");
+        journalRecord.bulk(call.at(1));
+        journalRecord.bulk("IDMP-DURATION");
+        journalRecord.bulk(producers.retentionSeconds());
+        journalRecord.bulk("IDMP-MAXSIZE");
+        journalRecord.bulk(producers.idsPerProducerMax());
     }
 
     /// The id that IDMPAUTO gives to an entry: a 16-byte hash of its field-value pairs that does not depend on their
@@ -159,30 +160,34 @@ public final class StreamProducerCommands implements Family {
     /// Each pair is hashed separately, and the hashes are summed. The hash is cryptographic, because an entry whose
     /// id collided with another's would be dropped as a duplicate.
     static Slice idFromContentHash(Call call, int firstFieldIndex, int pairCount) {
-        long high = 0;
-        long low = 0;
+        long highBits = 0;
+        long lowBits = 0;
         try {
             var digest = MessageDigest.getInstance("SHA-256");
             for (int i = 0; i < pairCount; i++) {
                 updateDigest(call.at(firstFieldIndex + 2 * i), digest);
                 updateDigest(call.at(firstFieldIndex + 2 * i + 1), digest);
-                var sum = ByteBuffer.wrap(digest.digest());
-                high += sum.getLong();
-                low += sum.getLong();
+                var pairHash = ByteBuffer.wrap(digest.digest());
+                highBits += pairHash.getLong();
+                lowBits += pairHash.getLong();
             }
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError("every JDK has SHA-256", e);
         }
-        return call.toScratchSlice(
-                ByteBuffer.allocate(2 * Long.BYTES).putLong(high).putLong(low).array());
+        return call.toScratchSlice(ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(highBits)
+                .putLong(lowBits)
+                .array());
     }
 
-    private static void updateDigest(Slice word, MessageDigest into) {
-        into.update(ByteBuffer.allocate(Integer.BYTES).putInt(word.length()).flip());
-        var part = new Slice();
-        for (int at = 0; at < word.length(); at += HASH_CHUNK_BYTES) {
-            into.update(part.point(word.address() + at, Math.min(HASH_CHUNK_BYTES, word.length() - at))
-                    .toBytes());
+    private static void updateDigest(Slice argument, MessageDigest digest) {
+        digest.update(
+                ByteBuffer.allocate(Integer.BYTES).putInt(argument.length()).flip());
+        var chunk = new Slice();
+        for (int offset = 0; offset < argument.length(); offset += HASH_CHUNK_BYTES) {
+            digest.update(
+                    chunk.point(argument.address() + offset, Math.min(HASH_CHUNK_BYTES, argument.length() - offset))
+                            .toBytes());
         }
     }
 }

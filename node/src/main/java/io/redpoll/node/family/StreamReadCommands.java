@@ -71,49 +71,52 @@ public final class StreamReadCommands implements Family {
 
     /// Finds the keys after the word STREAMS. Parses the options as [Reading#parseOptions] does, because a group,
     /// a consumer or a key may also be named STREAMS.
-    private static boolean findStreamKeys(Arguments call, KeyPositions into) {
-        int at = 1;
-        while (at < call.count() && !call.at(at).is("STREAMS")) {
-            at += call.at(at).is("GROUP") ? 3 : call.at(at).is("NOACK") ? 1 : 2;
+    private static boolean findStreamKeys(Arguments call, KeyPositions keyPositions) {
+        int streamsKeywordIndex = 1;
+        while (streamsKeywordIndex < call.count()
+                && !call.at(streamsKeywordIndex).is("STREAMS")) {
+            streamsKeywordIndex += call.at(streamsKeywordIndex).is("GROUP")
+                    ? 3
+                    : call.at(streamsKeywordIndex).is("NOACK") ? 1 : 2;
         }
-        int rest = call.count() - at - 1;
-        if (rest <= 0 || rest % 2 != 0) {
+        int keyAndIdCount = call.count() - streamsKeywordIndex - 1;
+        if (keyAndIdCount <= 0 || keyAndIdCount % 2 != 0) {
             return false;
         }
-        for (int i = 1; i <= rest / 2; i++) {
-            into.add(at + i, KeyAccess.READS);
+        for (int i = 1; i <= keyAndIdCount / 2; i++) {
+            keyPositions.add(streamsKeywordIndex + i, KeyAccess.READS);
         }
         return true;
     }
 
-    private static void readOrWait(Call call, Reading reading) {
-        if (reading.isXreadgroup) {
-            reading.expectGroupReadWork(call, null);
-            reading.reserveMemory(call);
+    private static void readOrWait(Call call, Reading readRequest) {
+        if (readRequest.isXreadgroup) {
+            readRequest.expectGroupReadWork(call, null);
+            readRequest.reserveMemory(call);
         }
         var reply = call.reply();
-        int mark = reply.size();
-        int found = 0;
-        for (int i = 0; i < reading.streamCount; i++) {
-            if (reading.tryReplyForStream(call, i)) {
-                found++;
+        int replyStartIndex = reply.size();
+        int repliedStreamCount = 0;
+        for (int i = 0; i < readRequest.streamCount; i++) {
+            if (readRequest.tryReplyForStream(call, i)) {
+                repliedStreamCount++;
             }
         }
-        if (found > 0) {
-            insertReplyHeader(call, mark, found);
-        } else if (reading.timeoutMs != NO_BLOCK && call.mayAwaitKeys()) {
+        if (repliedStreamCount > 0) {
+            insertReplyHeader(call, replyStartIndex, repliedStreamCount);
+        } else if (readRequest.timeoutMs != NO_BLOCK && call.mayAwaitKeys()) {
             call.markJournalRecordComplete(); // it may have created consumers, and the wait can be refused
             call.control()
                     .blockOnKeys(
                             call,
                             new AwaitedKeys(
-                                    reading.firstKeyIndex,
-                                    reading.firstKeyIndex + reading.streamCount - 1,
+                                    readRequest.firstKeyIndex,
+                                    readRequest.firstKeyIndex + readRequest.streamCount - 1,
                                     Type.STREAM,
-                                    reading.timeoutMs,
-                                    reading.isXreadgroup,
-                                    reading.hasClaimOption() ? reading::timeUntilNextClaimableMs : null,
-                                    reading::retryOnKey));
+                                    readRequest.timeoutMs,
+                                    readRequest.isXreadgroup,
+                                    readRequest.hasClaimOption() ? readRequest::timeUntilNextClaimableMs : null,
+                                    readRequest::retryOnKey));
         } else {
             reply.nilArray();
         }
@@ -146,7 +149,7 @@ public final class StreamReadCommands implements Family {
         private final long[] nextClaimableAtMs;
 
         /// For each stream, the id after which entries are wanted; null for entries that the group has not received.
-        private final @Nullable StreamId[] afterIds;
+        private final @Nullable StreamId[] readAfterIds;
 
         Reading(Call call, boolean isXreadgroup) {
             this.isXreadgroup = isXreadgroup;
@@ -157,14 +160,14 @@ public final class StreamReadCommands implements Family {
             if (isXreadgroup && groupNameIndex == 0) {
                 throw CommandException.MISSING_GROUP_OPTION;
             }
-            afterIds = new StreamId[streamCount];
+            readAfterIds = new StreamId[streamCount];
             nextClaimableAtMs = new long[streamCount];
             Arrays.fill(nextClaimableAtMs, Long.MAX_VALUE);
-            long steps = 0;
+            long workSteps = 0;
             for (int i = 0; i < streamCount; i++) {
-                afterIds[i] = resolveAfterId(call, i);
-                steps += estimateLookupSteps(call, afterIds[i]);
-                call.expectWork(steps);
+                readAfterIds[i] = resolveAfterId(call, i);
+                workSteps += estimateLookupSteps(call, readAfterIds[i]);
+                call.expectWork(workSteps);
             }
         }
 
@@ -178,14 +181,14 @@ public final class StreamReadCommands implements Family {
                 return 0;
             }
             var group = id == null ? stream.content().findGroup(call.at(groupNameIndex)) : null;
-            var from = group == null ? id : group.lastDeliveredId();
-            return from != null && from.isBefore(stream.content().lastId()) ? stream.workStepsPerLookup() : 0;
+            var startId = group == null ? id : group.lastDeliveredId();
+            return startId != null && startId.isBefore(stream.content().lastId()) ? stream.workStepsPerLookup() : 0;
         }
 
         /// Only new entries become pending. A consumer can still read and acknowledge its earlier ones.
         private void requireRoomForPendingEntries(Call call) {
             for (int i = 0; i < streamCount && !noAck; i++) {
-                if (afterIds[i] == null) {
+                if (readAfterIds[i] == null) {
                     call.memory().requireRoomForData();
                     return;
                 }
@@ -194,12 +197,12 @@ public final class StreamReadCommands implements Family {
 
         void reserveMemory(Call call) {
             requireRoomForPendingEntries(call);
-            long bytes = (long) streamCount * call.at(groupNameIndex).length();
-            bytes += (long) streamCount * call.at(groupNameIndex + 1).length();
+            long nameBytes = (long) streamCount * call.at(groupNameIndex).length();
+            nameBytes += (long) streamCount * call.at(groupNameIndex + 1).length();
             for (int i = 0; i < streamCount; i++) {
-                bytes += call.at(firstKeyIndex + i).length();
+                nameBytes += call.at(firstKeyIndex + i).length();
             }
-            StreamDelivery.reserveForReads(call, streamCount, bytes);
+            StreamDelivery.reserveForReads(call, streamCount, nameBytes);
         }
 
         private void parseOptions(Call call) {
@@ -212,11 +215,11 @@ public final class StreamReadCommands implements Family {
                     entriesPerStreamMax = Math.max(0, options.nextLong());
                 } else if (options.is("STREAMS") && options.hasArgumentsLeft(1)) {
                     firstKeyIndex = options.argumentIndex() + 1;
-                    int rest = call.count() - firstKeyIndex;
-                    if (rest % 2 != 0) {
+                    int keyAndIdCount = call.count() - firstKeyIndex;
+                    if (keyAndIdCount % 2 != 0) {
                         throw CommandException.unbalancedStreams(call.command().name, isXreadgroup ? ">" : "$");
                     }
-                    streamCount = rest / 2;
+                    streamCount = keyAndIdCount / 2;
                 } else if (options.is("GROUP") && options.hasArgumentsLeft(2)) {
                     if (!isXreadgroup) {
                         throw CommandException.GROUP_WITHOUT_XREADGROUP;
@@ -297,10 +300,10 @@ public final class StreamReadCommands implements Family {
                         ? openedStream.lastEntryId().previous()
                         : StreamId.MIN;
             }
-            var parsed = StreamIds.parse(id, 0);
-            return isXreadgroup && parsed.equals(StreamId.MAX)
+            var parsedId = StreamIds.parse(id, 0);
+            return isXreadgroup && parsedId.equals(StreamId.MAX)
                     ? null
-                    : parsed; // as in Redis, for which that id means `>`
+                    : parsedId; // as in Redis, for which that id means `>`
         }
 
         /// Reports the estimated work of XREADGROUP before any stream is changed, so that a slow call can still move to
@@ -308,18 +311,18 @@ public final class StreamReadCommands implements Family {
         ///
         /// @param onlyKey the one stream that will be read; null for all
         void expectGroupReadWork(Call call, @Nullable Slice onlyKey) {
-            long wanted = entriesPerStreamMax == 0 ? Long.MAX_VALUE : entriesPerStreamMax;
-            long steps = 0;
+            long entriesMax = entriesPerStreamMax == 0 ? Long.MAX_VALUE : entriesPerStreamMax;
+            long workSteps = 0;
             for (int i = 0; i < streamCount; i++) {
                 var key = call.at(firstKeyIndex + i);
                 var stream = call.streams();
                 if ((onlyKey != null && !key.sameAs(onlyKey)) || !stream.open(key)) {
                     continue;
                 }
-                steps += estimateLookupSteps(call, afterIds[i]);
-                call.expectWork(steps);
+                workSteps += estimateLookupSteps(call, readAfterIds[i]);
+                call.expectWork(workSteps);
                 long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.workStepsPerEntryReply();
-                if (wanted <= Call.EVENT_LOOP_WORK_STEPS_MAX / entrySteps / streamCount && !hasClaimOption()) {
+                if (entriesMax <= Call.EVENT_LOOP_WORK_STEPS_MAX / entrySteps / streamCount && !hasClaimOption()) {
                     continue;
                 }
                 var group = stream.content().findGroup(call.at(groupNameIndex));
@@ -330,21 +333,23 @@ public final class StreamReadCommands implements Family {
                     call.expectWork(group.pendingCount() / PENDING_ENTRIES_PER_STEP
                             + group.pendingCount() * stream.workStepsPerLookup());
                 }
-                if (afterIds[i] == null && hasClaimOption() && IdleEntries.hasIdleEntry(stream, group, minIdleMs)) {
-                    steps += group.pendingCount() / PENDING_ENTRIES_PER_STEP
-                            + entrySteps * Math.min(wanted, group.pendingCount());
+                if (readAfterIds[i] == null && hasClaimOption() && IdleEntries.hasIdleEntry(stream, group, minIdleMs)) {
+                    workSteps += group.pendingCount() / PENDING_ENTRIES_PER_STEP
+                            + entrySteps * Math.min(entriesMax, group.pendingCount());
                 }
-                if (afterIds[i] == null && !group.lastDeliveredId().equals(StreamId.MAX)) {
-                    var fresh = stream.entries(group.lastDeliveredId().next(), StreamId.MAX);
-                    for (int seen = 0; seen < Math.min(wanted, COUNTED_ENTRIES_MAX) && fresh.next(); seen++) {
-                        steps += entrySteps;
-                        call.expectWork(steps); // counting wide entries takes long, too
+                if (readAfterIds[i] == null && !group.lastDeliveredId().equals(StreamId.MAX)) {
+                    var newEntries = stream.entries(group.lastDeliveredId().next(), StreamId.MAX);
+                    for (int countedEntries = 0;
+                            countedEntries < Math.min(entriesMax, COUNTED_ENTRIES_MAX) && newEntries.next();
+                            countedEntries++) {
+                        workSteps += entrySteps;
+                        call.expectWork(workSteps); // counting wide entries takes long, too
                     }
-                } else if (afterIds[i] != null) {
+                } else if (readAfterIds[i] != null) {
                     var consumer = group.findConsumer(call.at(groupNameIndex + 1));
-                    steps += consumer == null ? 0 : entrySteps * Math.min(wanted, consumer.pendingCount());
+                    workSteps += consumer == null ? 0 : entrySteps * Math.min(entriesMax, consumer.pendingCount());
                 }
-                call.expectWork(steps);
+                call.expectWork(workSteps);
             }
         }
 
@@ -354,29 +359,30 @@ public final class StreamReadCommands implements Family {
                 expectGroupReadWork(call, key);
                 reserveMemory(call);
             }
-            int mark = call.reply().size();
-            int found = 0;
-            long steps = 0;
-            var last = StreamId.MAX; // looked up once, if a search finds nothing
+            int replyStartIndex = call.reply().size();
+            int repliedStreamCount = 0;
+            long workSteps = 0;
+            var lastEntryId = StreamId.MAX; // looked up once, if a search finds nothing
             for (int i = 0; i < streamCount; i++) {
-                var id = afterIds[i];
-                if (!call.at(firstKeyIndex + i).sameAs(key) || (!isXreadgroup && id != null && !id.isBefore(last))) {
+                var id = readAfterIds[i];
+                if (!call.at(firstKeyIndex + i).sameAs(key)
+                        || (!isXreadgroup && id != null && !id.isBefore(lastEntryId))) {
                     continue;
                 }
                 if (tryReplyForStream(call, i)) {
-                    found++;
+                    repliedStreamCount++;
                 } else if (!isXreadgroup && call.streams().open(key)) {
-                    last = call.streams().lastEntryId();
+                    lastEntryId = call.streams().lastEntryId();
                 }
                 if (!isXreadgroup) {
-                    steps += estimateLookupSteps(call, id);
-                    call.expectWork(steps);
+                    workSteps += estimateLookupSteps(call, id);
+                    call.expectWork(workSteps);
                 }
             }
-            if (found > 0) {
-                insertReplyHeader(call, mark, found);
+            if (repliedStreamCount > 0) {
+                insertReplyHeader(call, replyStartIndex, repliedStreamCount);
             }
-            return found > 0;
+            return repliedStreamCount > 0;
         }
 
         /// Replies with the key and the entries of a stream; returns false, without a reply, if there are none.
@@ -388,17 +394,17 @@ public final class StreamReadCommands implements Family {
         }
 
         private boolean replyEntriesAfterId(Call call, Slice key, int streamIndex) {
-            var from = afterIds[streamIndex];
+            var startId = readAfterIds[streamIndex];
             var openedStream = call.streams();
-            if (from == null || from.equals(StreamId.MAX) || !openedStream.open(key)) {
+            if (startId == null || startId.equals(StreamId.MAX) || !openedStream.open(key)) {
                 return false;
             }
-            from = from.next();
-            if (!openedStream.entries(from, StreamId.MAX).next()) {
+            startId = startId.next();
+            if (!openedStream.entries(startId, StreamId.MAX).next()) {
                 return false;
             }
             beginStreamReply(call, key);
-            StreamIds.replyEntries(call, openedStream.entries(from, StreamId.MAX), entriesPerStreamMax);
+            StreamIds.replyEntries(call, openedStream.entries(startId, StreamId.MAX), entriesPerStreamMax);
             return true;
         }
 
@@ -409,8 +415,8 @@ public final class StreamReadCommands implements Family {
             call.reply().bulk(key);
         }
 
-        private boolean replyGroupEntries(Call call, Slice key, int index) {
-            var from = afterIds[index];
+        private boolean replyGroupEntries(Call call, Slice key, int streamIndex) {
+            var afterId = readAfterIds[streamIndex];
             var openedStream = call.streams();
             var group =
                     openedStream.openForWrite(key) ? openedStream.content().findGroup(call.at(groupNameIndex)) : null;
@@ -418,16 +424,17 @@ public final class StreamReadCommands implements Family {
                 throw noGroupError(call, key); // it was deleted while the client waited
             }
             var delivery = new StreamDelivery(call, key, group, call.at(groupNameIndex + 1));
-            if (from == null && hasClaimOption()) {
-                var idle = new IdleEntries(openedStream, group, minIdleMs, entriesPerStreamMax);
-                nextClaimableAtMs[index] = elapsedMs() + Math.min(idle.timeUntilNextIdleMs(), Integer.MAX_VALUE);
-                if (!idle.isEmpty() || delivery.hasNewEntries()) {
+            if (afterId == null && hasClaimOption()) {
+                var idleEntries = new IdleEntries(openedStream, group, minIdleMs, entriesPerStreamMax);
+                nextClaimableAtMs[streamIndex] =
+                        elapsedMs() + Math.min(idleEntries.timeUntilNextIdleMs(), Integer.MAX_VALUE);
+                if (!idleEntries.isEmpty() || delivery.hasNewEntries()) {
                     beginStreamReply(call, key);
-                    delivery.claimIdleAndReply(idle, entriesPerStreamMax, noAck);
+                    delivery.claimIdleAndReply(idleEntries, entriesPerStreamMax, noAck);
                     return true;
                 }
             }
-            if (from == null && !delivery.hasNewEntries()) {
+            if (afterId == null && !delivery.hasNewEntries()) {
                 delivery.ensureConsumerExists();
                 if (delivery.hasCreatedConsumer()) {
                     delivery.markStreamChanged();
@@ -435,10 +442,10 @@ public final class StreamReadCommands implements Family {
                 return false;
             }
             beginStreamReply(call, key);
-            if (from == null) {
+            if (afterId == null) {
                 delivery.replyNewEntries(entriesPerStreamMax, noAck);
             } else {
-                delivery.replyPendingEntries(from, entriesPerStreamMax);
+                delivery.replyPendingEntries(afterId, entriesPerStreamMax);
             }
             return true;
         }

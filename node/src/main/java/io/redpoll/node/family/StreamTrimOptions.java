@@ -35,7 +35,7 @@ final class StreamTrimOptions {
     private long maxLength;
     private StreamId minId = StreamId.MIN;
     private boolean isApproximate;
-    private long limit;
+    private long trimmedEntriesMax;
     private boolean hasLimit;
     private References referencePolicy = References.KEEP;
     private boolean hasNoMkStream;
@@ -50,7 +50,7 @@ final class StreamTrimOptions {
         while (options.indexAfterOptions < call.count() && options.parseNextOption(call, isXadd)) {
             options.indexAfterOptions++;
         }
-        if (options.hasLimit && options.limit != 0 && !options.hasTrimStrategy) {
+        if (options.hasLimit && options.trimmedEntriesMax != 0 && !options.hasTrimStrategy) {
             throw CommandException.LIMIT_WITHOUT_TRIMMING;
         }
         if (!isXadd && !options.hasTrimStrategy) {
@@ -60,7 +60,8 @@ final class StreamTrimOptions {
             if (!call.cannotBeRefused()) {
                 throw CommandException.LIMIT_NEEDS_APPROXIMATE_TRIM;
             }
-            options.limit = 0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
+            options.trimmedEntriesMax =
+                    0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
         }
         return options;
     }
@@ -68,31 +69,31 @@ final class StreamTrimOptions {
     /// Reads the next option; returns false if it is XADD's id.
     private boolean parseNextOption(Call call, boolean isXadd) {
         var word = call.at(indexAfterOptions);
-        var given = parseReferencePolicy(word);
+        var givenPolicy = parseReferencePolicy(word);
         boolean hasMore = indexAfterOptions + 1 < call.count();
         if (isXadd && word.is("*")) {
             return false;
         }
         if (word.is("MAXLEN") && hasMore) {
-            advanceToThreshold(call);
+            parseTrimStrategyPrefix(call);
             maxLength = call.longAt(indexAfterOptions);
             if (maxLength < 0) {
                 throw CommandException.NEGATIVE_MAXLEN;
             }
         } else if (word.is("MINID") && hasMore) {
-            advanceToThreshold(call);
+            parseTrimStrategyPrefix(call);
             trimsByMinId = true;
             minId = StreamIds.parse(call.at(indexAfterOptions), 0);
         } else if (word.is("LIMIT") && hasMore) {
-            limit = call.longAt(++indexAfterOptions);
-            if (limit < 0) {
+            trimmedEntriesMax = call.longAt(++indexAfterOptions);
+            if (trimmedEntriesMax < 0) {
                 throw CommandException.NEGATIVE_TRIM_LIMIT;
             }
             hasLimit = true;
         } else if (isXadd && word.is("NOMKSTREAM")) {
             hasNoMkStream = true;
-        } else if (given != null) {
-            referencePolicy = given;
+        } else if (givenPolicy != null) {
+            referencePolicy = givenPolicy;
         } else if (isXadd && indexAfterOptions + 2 < call.count() && word.is("IDMP")) {
             parseProducer(call, "IDMP");
             indexAfterOptions++;
@@ -120,7 +121,7 @@ final class StreamTrimOptions {
         }
     }
 
-    private void advanceToThreshold(Call call) {
+    private void parseTrimStrategyPrefix(Call call) {
         if (hasTrimStrategy) {
             throw CommandException.MAXLEN_MINID_CONFLICT;
         }
@@ -190,21 +191,22 @@ final class StreamTrimOptions {
     }
 
     /// Reports the work of looking up this many entries in the opened stream and each of its groups.
-    static void expectLookupWork(Call call, long entries) {
+    static void expectLookupWork(Call call, long entryCount) {
         var stream = call.streams();
-        call.expectWork(entries
+        call.expectWork(entryCount
                 * (STEPS_PER_GROUP_LOOKUP
                         + stream.workStepsPerLookup()
                         + stream.content().groupCount()));
     }
 
-    /// @param limits the settings from which the default LIMIT of an approximate trim is computed
-    StreamTrim toStreamTrim(EncodingConfig limits) {
+    /// @param encodingConfig the settings from which the default LIMIT of an approximate trim is computed
+    StreamTrim toStreamTrim(EncodingConfig encodingConfig) {
         if (isApproximate && !hasLimit) {
-            long defaultLimit = DEFAULT_LIMIT_CHUNKS * limits.streamNodeEntriesMax();
-            limit = defaultLimit <= 0 ? DEFAULT_LIMIT_IF_CHUNKS_UNBOUNDED : Math.min(defaultLimit, DEFAULT_LIMIT_MAX);
+            long defaultLimit = DEFAULT_LIMIT_CHUNKS * encodingConfig.streamNodeEntriesMax();
+            trimmedEntriesMax =
+                    defaultLimit <= 0 ? DEFAULT_LIMIT_IF_CHUNKS_UNBOUNDED : Math.min(defaultLimit, DEFAULT_LIMIT_MAX);
         }
-        return new StreamTrim(trimsByMinId, maxLength, minId, isApproximate, limit, referencePolicy);
+        return new StreamTrim(trimsByMinId, maxLength, minId, isApproximate, trimmedEntriesMax, referencePolicy);
     }
 
     /// Whether the entry comes from an idempotent producer: IDMP or IDMPAUTO was given.
@@ -218,9 +220,9 @@ final class StreamTrimOptions {
 
     /// The id that the producer gives to the entry. IDMPAUTO derives it from the fields and values.
     Slice idempotentId(Call call) {
-        int fields = indexAfterOptions + 1;
+        int firstFieldIndex = indexAfterOptions + 1;
         return isIdmpAuto
-                ? StreamProducerCommands.idFromContentHash(call, fields, (call.count() - fields) / 2)
+                ? StreamProducerCommands.idFromContentHash(call, firstFieldIndex, (call.count() - firstFieldIndex) / 2)
                 : call.at(producerArgumentIndex + 1);
     }
 
@@ -238,26 +240,26 @@ final class StreamTrimOptions {
 
     /// Writes the options to the journal record, after the trim has run. The trim is written as an exact MAXLEN with
     /// the remaining length. With ACKED, which may keep some entries, the options are written unchanged.
-    void writeToJournalRecord(RespWriter record, long remainingLength) {
+    void writeToJournalRecord(RespWriter journalRecord, long remainingLength) {
         if (!hasTrimStrategy) {
             return;
         }
         if (referencePolicy != References.ACKNOWLEDGED) {
-            record.bulk(JournalKeywords.MAXLEN);
-            record.bulk("=");
-            record.bulk(remainingLength);
+            journalRecord.bulk(JournalKeywords.MAXLEN);
+            journalRecord.bulk("=");
+            journalRecord.bulk(remainingLength);
             if (referencePolicy == References.DELETE) {
-                record.bulk("DELREF");
+                journalRecord.bulk("DELREF");
             }
             return;
         }
-        record.bulk(trimsByMinId ? "MINID" : "MAXLEN");
-        record.bulk(isApproximate ? "~" : "=");
-        record.bulk(trimsByMinId ? minId.toString() : Long.toString(maxLength));
+        journalRecord.bulk(trimsByMinId ? "MINID" : "MAXLEN");
+        journalRecord.bulk(isApproximate ? "~" : "=");
+        journalRecord.bulk(trimsByMinId ? minId.toString() : Long.toString(maxLength));
         if (isApproximate) {
-            record.bulk("LIMIT");
-            record.bulk(limit);
+            journalRecord.bulk("LIMIT");
+            journalRecord.bulk(trimmedEntriesMax);
         }
-        record.bulk("ACKED");
+        journalRecord.bulk("ACKED");
     }
 }

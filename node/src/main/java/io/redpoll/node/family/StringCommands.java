@@ -76,12 +76,12 @@ public final class StringCommands implements Family {
             .by(this::set);
 
     /// SET reads the key only if it has GET.
-    private static boolean findSetKey(Arguments call, KeyPositions into) {
+    private static boolean findSetKey(Arguments call, KeyPositions keyPositions) {
         boolean reads = false;
         for (int i = 3; i < call.count(); i++) {
             reads |= call.at(i).is("GET");
         }
-        into.add(1, reads ? KeyAccess.EXCHANGES : KeyAccess.REPLACES);
+        keyPositions.add(1, reads ? KeyAccess.EXCHANGES : KeyAccess.REPLACES);
         return true;
     }
 
@@ -97,50 +97,50 @@ public final class StringCommands implements Family {
     }
 
     private static void setWithOptions(Call call) {
-        boolean onlyNew = false;
-        boolean onlyOld = false;
-        ValueCondition comparison = null;
-        int compared = 0;
-        boolean get = false;
+        boolean onlyIfMissing = false;
+        boolean onlyIfExists = false;
+        ValueCondition condition = null;
+        int expectedValueIndex = 0;
+        boolean returnsOldValue = false;
         boolean keepsExpiry = false;
-        int expiry = 0;
+        int expiryOptionIndex = 0;
         var options = call.optionsFrom(3);
         while (options.next()) {
-            if (options.is("NX") && !onlyOld && comparison == null) {
-                onlyNew = true;
-            } else if (options.is("XX") && !onlyNew && comparison == null) {
-                onlyOld = true;
+            if (options.is("NX") && !onlyIfExists && condition == null) {
+                onlyIfMissing = true;
+            } else if (options.is("XX") && !onlyIfMissing && condition == null) {
+                onlyIfExists = true;
             } else if (ValueCondition.isConditionKeyword(options.currentArgument())
-                    && !onlyNew
-                    && !onlyOld
-                    && comparison == null) {
-                comparison = ValueCondition.parse(options.currentArgument(), SYNTAX);
+                    && !onlyIfMissing
+                    && !onlyIfExists
+                    && condition == null) {
+                condition = ValueCondition.parse(options.currentArgument(), SYNTAX);
                 options.value();
-                compared = options.argumentIndex();
+                expectedValueIndex = options.argumentIndex();
             } else if (options.is("GET")) {
-                get = true;
-            } else if (options.is("KEEPTTL") && expiry == 0) {
+                returnsOldValue = true;
+            } else if (options.is("KEEPTTL") && expiryOptionIndex == 0) {
                 keepsExpiry = true;
-            } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !keepsExpiry) {
-                expiry = options.argumentIndex();
+            } else if (ExpiryParser.isExpiryOption(options) && expiryOptionIndex == 0 && !keepsExpiry) {
+                expiryOptionIndex = options.argumentIndex();
                 options.value();
             } else {
                 throw SYNTAX;
             }
         }
-        long expiresAt = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiry);
+        long expiresAtMs = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
         var key = call.at(1);
-        if (get) {
+        if (returnsOldValue) {
             replyValue(call, key);
         }
-        boolean refused = comparison == null
-                ? (onlyNew || onlyOld) && call.keys().exists(key) != onlyOld
-                : !conditionHolds(call, comparison, call.at(compared));
-        if (!refused) {
-            setUntil(call, key, call.at(2), expiresAt);
+        boolean isConditionUnmet = condition == null
+                ? (onlyIfMissing || onlyIfExists) && call.keys().exists(key) != onlyIfExists
+                : !conditionHolds(call, condition, call.at(expectedValueIndex));
+        if (!isConditionUnmet) {
+            setUntil(call, key, call.at(2), expiresAtMs);
         }
-        if (!get) {
-            if (refused) {
+        if (!returnsOldValue) {
+            if (isConditionUnmet) {
                 call.reply().nil();
             } else {
                 call.reply().ok();
@@ -148,24 +148,24 @@ public final class StringCommands implements Family {
         }
     }
 
-    private static boolean conditionHolds(Call call, ValueCondition comparison, Slice given) {
+    private static boolean conditionHolds(Call call, ValueCondition condition, Slice expected) {
         var value = call.strings().get(call.at(1));
-        return value == null ? comparison.holdsForMissingKey() : comparison.holds(value, given);
+        return value == null ? condition.holdsForMissingKey() : condition.holds(value, expected);
     }
 
     /// Sets the value and journals the result. If the expiry time has passed, the key is deleted.
-    private static void setUntil(Call call, Slice key, Slice value, long expiresAt) {
-        call.strings().set(key, value, expiresAt);
-        if (expiresAt == NO_EXPIRY) {
+    private static void setUntil(Call call, Slice key, Slice value, long expiresAtMs) {
+        call.strings().set(key, value, expiresAtMs);
+        if (expiresAtMs == NO_EXPIRY) {
             journalSet(call, 3, key, value);
-        } else if (expiresAt == KEEP_EXPIRY) {
+        } else if (expiresAtMs == KEEP_EXPIRY) {
             journalKeepingExpiry(call, key, value);
-        } else if (expiresAt <= call.nowMs()) {
+        } else if (expiresAtMs <= call.nowMs()) {
             journalDelete(call, key);
         } else {
             journalSet(call, 5, key, value);
             call.journalRecord().bulk(JournalKeywords.PXAT);
-            call.journalRecord().bulk(expiresAt);
+            call.journalRecord().bulk(expiresAtMs);
         }
     }
 
@@ -175,16 +175,16 @@ public final class StringCommands implements Family {
     }
 
     private static void journalSet(Call call, int argumentCount, Slice key, Slice value) {
-        var record = call.journalAs(argumentCount);
-        record.bulk(JournalKeywords.SET);
-        record.bulk(key);
-        record.bulk(value);
+        var journalRecord = call.journalAs(argumentCount);
+        journalRecord.bulk(JournalKeywords.SET);
+        journalRecord.bulk(key);
+        journalRecord.bulk(value);
     }
 
     static void journalDelete(Call call, Slice key) {
-        var record = call.journalAs(2);
-        record.bulk(JournalKeywords.DEL);
-        record.bulk(key);
+        var journalRecord = call.journalAs(2);
+        journalRecord.bulk(JournalKeywords.DEL);
+        journalRecord.bulk(key);
     }
 
     final Command setnx = writes("setnx key value", GROWS, FAST)
@@ -195,11 +195,11 @@ public final class StringCommands implements Family {
 
     /// Replies with 1, or 0 if there was a key.
     void setnx(Call call) {
-        boolean fresh = !call.keys().exists(call.at(1));
-        if (fresh) {
+        boolean isKeyMissing = !call.keys().exists(call.at(1));
+        if (isKeyMissing) {
             call.strings().set(call.at(1), call.at(2), NO_EXPIRY);
         }
-        call.reply().integer(fresh ? 1 : 0);
+        call.reply().integer(isKeyMissing ? 1 : 0);
     }
 
     final Command setex = writes("setex key seconds:integer value", GROWS)
@@ -263,14 +263,14 @@ public final class StringCommands implements Family {
     /// Replies with the string, or nil if there is no key. Journalled as PEXPIREAT, PERSIST, or DEL if the time has
     /// passed; not at all if nothing was changed.
     void getex(Call call) {
-        boolean persist = false;
-        int expiry = 0;
+        boolean hasPersist = false;
+        int expiryOptionIndex = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
-            if (options.is("PERSIST") && expiry == 0) {
-                persist = true;
-            } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !persist) {
-                expiry = options.argumentIndex();
+            if (options.is("PERSIST") && expiryOptionIndex == 0) {
+                hasPersist = true;
+            } else if (ExpiryParser.isExpiryOption(options) && expiryOptionIndex == 0 && !hasPersist) {
+                expiryOptionIndex = options.argumentIndex();
                 options.value();
             } else {
                 throw SYNTAX;
@@ -281,14 +281,14 @@ public final class StringCommands implements Family {
             call.reply().nil(); // as in Redis, whatever the time is
             return;
         }
-        long expiresAt = ExpiryParser.parseUnixMsAt(call, expiry);
+        long expiresAtMs = ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
         replyValue(call, key);
-        if (persist && call.keys().persist(key)) {
-            var record = call.journalAs(2);
-            record.bulk(JournalKeywords.PERSIST);
-            record.bulk(key);
-        } else if (expiresAt != NO_EXPIRY && call.keys().expireAt(key, expiresAt)) {
-            ExpiryCommands.journalExpiryOrDeletion(call, key, expiresAt);
+        if (hasPersist && call.keys().persist(key)) {
+            var journalRecord = call.journalAs(2);
+            journalRecord.bulk(JournalKeywords.PERSIST);
+            journalRecord.bulk(key);
+        } else if (expiresAtMs != NO_EXPIRY && call.keys().expireAt(key, expiresAtMs)) {
+            ExpiryCommands.journalExpiryOrDeletion(call, key, expiresAtMs);
         }
     }
 
@@ -354,43 +354,43 @@ public final class StringCommands implements Family {
     /// Replies with 1, or with 0 if nothing was done, because with NX one of the keys existed, or with XX one was
     /// missing. Journalled as a SET for each key.
     void msetex(Call call) {
-        var number = call.at(1);
-        long keys = number.isLong() ? number.toLong() : 0;
-        if (keys < 1 || keys > Integer.MAX_VALUE) {
+        var numkeys = call.at(1);
+        long keyCount = numkeys.isLong() ? numkeys.toLong() : 0;
+        if (keyCount < 1 || keyCount > Integer.MAX_VALUE) {
             throw CommandException.error("invalid numkeys value");
         }
-        if (2 + 2 * keys > call.count()) {
+        if (2 + 2 * keyCount > call.count()) {
             throw CommandException.error("wrong number of key-value pairs");
         }
-        int end = 2 + 2 * (int) keys;
-        boolean onlyNew = false;
-        boolean onlyOld = false;
+        int pairsEndIndex = 2 + 2 * (int) keyCount;
+        boolean onlyIfMissing = false;
+        boolean onlyIfExists = false;
         boolean keepsExpiry = false;
-        int expiry = 0;
-        var options = call.optionsFrom(end);
+        int expiryOptionIndex = 0;
+        var options = call.optionsFrom(pairsEndIndex);
         while (options.next()) {
-            if (options.is("NX") && !onlyOld) {
-                onlyNew = true;
-            } else if (options.is("XX") && !onlyNew) {
-                onlyOld = true;
-            } else if (options.is("KEEPTTL") && expiry == 0) {
+            if (options.is("NX") && !onlyIfExists) {
+                onlyIfMissing = true;
+            } else if (options.is("XX") && !onlyIfMissing) {
+                onlyIfExists = true;
+            } else if (options.is("KEEPTTL") && expiryOptionIndex == 0) {
                 keepsExpiry = true;
-            } else if (ExpiryParser.isExpiryOption(options) && expiry == 0 && !keepsExpiry) {
-                expiry = options.argumentIndex();
+            } else if (ExpiryParser.isExpiryOption(options) && expiryOptionIndex == 0 && !keepsExpiry) {
+                expiryOptionIndex = options.argumentIndex();
                 options.value();
             } else {
                 throw SYNTAX;
             }
         }
-        long expiresAt = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiry);
-        for (int i = 2; i < end && (onlyNew || onlyOld); i += 2) {
-            if (call.keys().exists(call.at(i)) != onlyOld) {
+        long expiresAtMs = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
+        for (int i = 2; i < pairsEndIndex && (onlyIfMissing || onlyIfExists); i += 2) {
+            if (call.keys().exists(call.at(i)) != onlyIfExists) {
                 call.reply().integer(0);
                 return;
             }
         }
-        for (int i = 2; i < end; i += 2) {
-            setUntil(call, call.at(i), call.at(i + 1), expiresAt);
+        for (int i = 2; i < pairsEndIndex; i += 2) {
+            setUntil(call, call.at(i), call.at(i + 1), expiresAtMs);
         }
         call.reply().integer(1);
     }
@@ -420,25 +420,25 @@ public final class StringCommands implements Family {
         call.reply().integer(call.strings().append(call.at(1), call.at(2)));
     }
 
-    private void requireAllowedLength(Call call, long bytes) {
-        if (bytes > stringBytesMax.getAsLong() && !call.isReplicatedOrReplayed()) {
+    private void requireAllowedLength(Call call, long newLength) {
+        if (newLength > stringBytesMax.getAsLong() && !call.isReplicatedOrReplayed()) {
             throw STRING_TOO_LONG;
         }
-        requireMemory(call, bytes);
+        requireMemory(call, newLength);
     }
 
     /// Refuses a string length that does not fit into `maxmemory` or into the process. Even a short command such as
     /// SETBIT can ask for a huge string.
-    static void requireMemory(Call call, long length) {
-        if (!call.dataAccess().fitsMaxmemory(length) && !call.cannotBeRefused()) {
+    static void requireMemory(Call call, long newLength) {
+        if (!call.dataAccess().fitsMaxmemory(newLength) && !call.cannotBeRefused()) {
             throw STRING_TOO_LONG;
         }
-        if (length > SMALL_STRING_BYTES_MAX) {
-            long added = length - call.strings().length(call.at(1));
-            if (added > 0 && !call.cannotBeRefused() && !call.control().fitsInProcessMemory(added)) {
+        if (newLength > SMALL_STRING_BYTES_MAX) {
+            long addedBytes = newLength - call.strings().length(call.at(1));
+            if (addedBytes > 0 && !call.cannotBeRefused() && !call.control().fitsInProcessMemory(addedBytes)) {
                 throw CommandException.OUT_OF_MEMORY;
             }
-            call.memory().reserveOffHeap(added);
+            call.memory().reserveOffHeap(addedBytes);
         }
     }
 
@@ -559,11 +559,11 @@ public final class StringCommands implements Family {
         getrange(call);
     }
 
-    /// Reports the estimated work of growing a string to `length` bytes. The gap before the written part must be filled
-    /// with zeros.
-    static void expectGrowthWork(Call call, long length) {
-        if (length > SMALL_STRING_BYTES_MAX) {
-            call.expectBytesCopied(length - call.strings().length(call.at(1)));
+    /// Reports the estimated work of growing a string to `newLength` bytes. The gap before the written part must
+    /// be filled with zeros.
+    static void expectGrowthWork(Call call, long newLength) {
+        if (newLength > SMALL_STRING_BYTES_MAX) {
+            call.expectBytesCopied(newLength - call.strings().length(call.at(1)));
         }
     }
 

@@ -23,29 +23,29 @@ final class Timeout {
     ///
     /// @throws CommandException if it is not a number, negative or too large
     static long parseSecondsToMs(Call call, int index) {
-        double ms = parseDouble(call.at(index).toString()) * 1000;
-        if (ms < 0) {
+        double timeoutMs = parseDouble(call.at(index).toString()) * 1000;
+        if (timeoutMs < 0) {
             throw NEGATIVE_TIMEOUT;
         }
-        if (ms > Long.MAX_VALUE - call.nowMs()) {
+        if (timeoutMs > Long.MAX_VALUE - call.nowMs()) {
             throw TIMEOUT_OUT_OF_RANGE;
         }
-        return (long) Math.ceil(ms);
+        return (long) Math.ceil(timeoutMs);
     }
 
     /// Accepts the numbers that C's strtold does.
     private static double parseDouble(String text) {
-        var lower = Ascii.toLowerCase(text);
-        if (lower.length() > TEXT_LENGTH_MAX) {
+        var lowerCaseText = Ascii.toLowerCase(text);
+        if (lowerCaseText.length() > TEXT_LENGTH_MAX) {
             throw TIMEOUT_NOT_A_FLOAT;
         }
-        if (DECIMAL_PATTERN.matcher(lower).matches()) {
-            return Double.parseDouble(lower);
+        if (DECIMAL_PATTERN.matcher(lowerCaseText).matches()) {
+            return Double.parseDouble(lowerCaseText);
         }
-        if (INFINITY_PATTERN.matcher(lower).matches()) {
-            return lower.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
+        if (INFINITY_PATTERN.matcher(lowerCaseText).matches()) {
+            return lowerCaseText.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
-        double hexadecimal = Doubles.parseHexadecimal(lower);
+        double hexadecimal = Doubles.parseHexadecimal(lowerCaseText);
         if (Double.isNaN(hexadecimal)) {
             throw TIMEOUT_NOT_A_FLOAT;
         }

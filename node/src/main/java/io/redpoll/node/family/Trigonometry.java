@@ -42,14 +42,14 @@ final class Trigonometry {
 
     private static MethodHandle lookUpFunction(String name) {
         var linker = Linker.nativeLinker();
-        var found = linker.defaultLookup().find(name);
-        if (found.isPresent()) {
-            var shape = FunctionDescriptor.of(ValueLayout.JAVA_DOUBLE, ValueLayout.JAVA_DOUBLE);
-            return linker.downcallHandle(found.get(), shape, Linker.Option.critical(false));
+        var nativeSymbol = linker.defaultLookup().find(name);
+        if (nativeSymbol.isPresent()) {
+            var signature = FunctionDescriptor.of(ValueLayout.JAVA_DOUBLE, ValueLayout.JAVA_DOUBLE);
+            return linker.downcallHandle(nativeSymbol.get(), signature, Linker.Option.critical(false));
         }
         try {
-            var shape = MethodType.methodType(double.class, double.class);
-            return MethodHandles.lookup().findStatic(Math.class, name, shape);
+            var signature = MethodType.methodType(double.class, double.class);
+            return MethodHandles.lookup().findStatic(Math.class, name, signature);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError(name, e);
         }

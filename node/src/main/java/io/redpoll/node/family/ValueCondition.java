@@ -12,24 +12,24 @@ enum ValueCondition {
     IFDEQ,
     IFDNE;
 
-    private static final ValueCondition[] ALL = values();
+    private static final ValueCondition[] ALL_CONDITIONS = values();
     private static final int DIGEST_LENGTH = 16;
 
     /// Returns the condition that a word names.
     ///
     /// @throws CommandException `errorIfUnknown`, if the word is not a condition
     static ValueCondition parse(Slice word, CommandException errorIfUnknown) {
-        for (var comparison : ALL) {
-            if (word.is(comparison.name())) {
-                return comparison;
+        for (var condition : ALL_CONDITIONS) {
+            if (word.is(condition.name())) {
+                return condition;
             }
         }
         throw errorIfUnknown;
     }
 
     static boolean isConditionKeyword(Slice word) {
-        for (var comparison : ALL) {
-            if (word.is(comparison.name())) {
+        for (var condition : ALL_CONDITIONS) {
+            if (word.is(condition.name())) {
                 return true;
             }
         }

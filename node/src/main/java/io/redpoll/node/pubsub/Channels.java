@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// Safe for any thread. All subscribers of a channel, by its name or by a pattern, get its messages in the same order.
 public final class Channels {
     /// The default of `client-output-buffer-limit pubsub`: its hard limit.
-    private static final long UNSENT_BYTES_MAX = 32L << 20;
+    private static final long SUBSCRIBER_BACKLOG_BYTES_MAX = 32L << 20;
 
     /// The longest message. Most subscribers would be disconnected by a longer one, because it exceeds their output
     /// limit.
@@ -48,42 +48,42 @@ public final class Channels {
     private static final int SUBSCRIBER_HEAP_BYTES = 700;
 
     /// The budget for matching one message against all patterns, in compared bytes. Once it is used up, each
-    /// further pattern may [backtrack][Glob] over only [#BACKTRACK_BYTES_OVER_BUDGET] bytes. That is enough for
+    /// further pattern may [backtrack][Glob] over only [#REDUCED_BACKTRACKING_BYTES_MAX] bytes. That is enough for
     /// any pattern that was not designed to be slow.
-    private static final long MATCHING_BUDGET_BYTES = 1 << 20;
+    private static final long COMPARED_BYTES_PER_MESSAGE_MAX = 1 << 20;
 
-    private static final int BACKTRACK_BYTES_OVER_BUDGET = 1_000;
+    private static final int REDUCED_BACKTRACKING_BYTES_MAX = 1_000;
     /// A virtual thread, such as that of a peer's message, leaves its carrier after this many compared bytes.
     /// Otherwise a few of them would delay health checks and elections.
     private static final long COMPARED_BYTES_PER_YIELD = 1 << 20;
 
-    private static final int COMPARED_BYTES_PER_STEP = 50;
+    private static final int COMPARED_BYTES_PER_WORK_UNIT = 50;
 
     /// The most work for one message of [#publishWithoutWaiting(Slice, Slice)] on the caller's thread. It is low,
     /// because one command can cause many events.
-    private static final int INLINE_EVENT_STEPS_MAX = 200;
+    private static final int INLINE_EVENT_MATCHING_COST_MAX = 200;
 
     /// The most work for a master's message before its next write. It is high, because queued messages can be dropped.
-    private static final long MASTER_MESSAGE_STEPS_MAX = 10 * Call.EVENT_LOOP_WORK_STEPS_MAX;
+    private static final long INLINE_MASTER_MESSAGE_COST_MAX = 10 * Call.EVENT_LOOP_WORK_STEPS_MAX;
 
     /// A faster message of a master is not counted, because even a socket full of them takes only seconds.
     private static final long SLOW_MESSAGE_THRESHOLD_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
     /// How long a series of slow messages may delay a master's writes. After that, they get half of the time.
-    private static final long MASTER_WRITE_DELAY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REPLICATION_DELAY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final DeliveryQueue deliveryQueue = new DeliveryQueue();
-    private final LongSupplier unsentBytesMax;
-    private final long patternBytesMax;
+    private final LongSupplier subscriberBacklogBytesMax;
+    private final long totalPatternBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> subscribersByKind = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
 
     /// When a master's writes will have had as much time as its slow messages. Used by the thread that applies them.
-    private long masterWritePriorityUntilNs = System.nanoTime();
+    private long replicationPriorityUntilNs = System.nanoTime();
 
     /// The patterns of `subscribersByKind` again, for publishers. Walking a hash table takes as long as at its
     /// largest size.
-    private final Set<Name> patterns = new ConcurrentSkipListSet<>();
+    private final Set<Name> subscribedPatterns = new ConcurrentSkipListSet<>();
 
     /// The length of all patterns together.
     private final AtomicLong totalPatternBytes = new AtomicLong();
@@ -92,7 +92,7 @@ public final class Channels {
     private final AtomicLong patternBytesAfterWildcards = new AtomicLong();
 
     /// How many subscriptions may get keyspace events.
-    private final AtomicInteger keyspaceEventSubscriptions = new AtomicInteger();
+    private final AtomicInteger keyspaceEventSubscriptionCount = new AtomicInteger();
 
     /// Striped locks, selected by the hash of the channel's name. A lock is held while a message is delivered, so that
     /// all subscribers get the messages in the same order.
@@ -103,18 +103,18 @@ public final class Channels {
 
     /// Uses Redis's default for the output limit of subscribers.
     public Channels() {
-        this(() -> UNSENT_BYTES_MAX);
+        this(() -> SUBSCRIBER_BACKLOG_BYTES_MAX);
     }
 
-    /// @param unsentBytesMax a subscriber with more unread output is disconnected; 0 for no limit
-    public Channels(LongSupplier unsentBytesMax) {
-        this(unsentBytesMax, Long.MAX_VALUE);
+    /// @param subscriberBacklogBytesMax a subscriber with more unread output is disconnected; 0 for no limit
+    public Channels(LongSupplier subscriberBacklogBytesMax) {
+        this(subscriberBacklogBytesMax, Long.MAX_VALUE);
     }
 
-    /// @param patternBytesMax the limit for all different patterns together, if publishers must never be slow
-    public Channels(LongSupplier unsentBytesMax, long patternBytesMax) {
-        this.patternBytesMax = patternBytesMax;
-        this.unsentBytesMax = unsentBytesMax;
+    /// @param totalPatternBytesMax the limit for all different patterns together, if publishers must never be slow
+    public Channels(LongSupplier subscriberBacklogBytesMax, long totalPatternBytesMax) {
+        this.totalPatternBytesMax = totalPatternBytesMax;
+        this.subscriberBacklogBytesMax = subscriberBacklogBytesMax;
         for (var kind : Kind.values()) {
             subscribersByKind.put(kind, new ConcurrentHashMap<>());
         }
@@ -145,13 +145,13 @@ public final class Channels {
     /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are
     /// many patterns or subscribers, a background thread delivers the message.
     void publishWithoutWaiting(Slice channel, Slice message) {
-        if (patternMatchingCost(channel) + keyspaceEventSubscriptions() <= INLINE_EVENT_STEPS_MAX) {
+        if (patternMatchingCost(channel) + keyspaceEventSubscriptionCount() <= INLINE_EVENT_MATCHING_COST_MAX) {
             publish(channel, message);
             return;
         }
         var name = Name.of(channel);
         var payload = message.toBytes(MESSAGE_BYTES_MAX);
-        deliveryQueue.add(
+        deliveryQueue.enqueueOrRunNow(
                 (long) channel.length() + payload.length,
                 () -> deliver(Kind.CHANNEL, name, payload, matchingPatterns(name)));
     }
@@ -165,49 +165,49 @@ public final class Channels {
                 : () -> deliver(Kind.CHANNEL, name, message, matchingPatterns(name));
         long beganNs = System.nanoTime();
         if (deliveryQueue.isEmpty()
-                && masterWritePriorityUntilNs - beganNs < MASTER_WRITE_DELAY_NS_MAX
-                && (isSharded || patternMatchingCost(channel.length) <= MASTER_MESSAGE_STEPS_MAX)) {
+                && replicationPriorityUntilNs - beganNs < REPLICATION_DELAY_NS_MAX
+                && (isSharded || patternMatchingCost(channel.length) <= INLINE_MASTER_MESSAGE_COST_MAX)) {
             delivery.run();
             long tookNs = System.nanoTime() - beganNs;
             if (tookNs > SLOW_MESSAGE_THRESHOLD_NS) {
-                masterWritePriorityUntilNs = beganNs + Math.max(0, masterWritePriorityUntilNs - beganNs) + 2 * tookNs;
+                replicationPriorityUntilNs = beganNs + Math.max(0, replicationPriorityUntilNs - beganNs) + 2 * tookNs;
             }
         } else {
-            deliveryQueue.addOrDrop((long) channel.length + message.length, delivery);
+            deliveryQueue.enqueueOrDropIfHalfFull((long) channel.length + message.length, delivery);
         }
     }
 
     /// Delivers a message at once, unless it would overtake queued ones.
-    private int deliverOrEnqueue(Kind kind, Name name, byte[] payload, List<Name> matches) {
+    private int deliverOrEnqueue(Kind kind, Name name, byte[] payload, List<Name> matchingPatterns) {
         if (deliveryQueue.isEmpty()) {
-            return deliver(kind, name, payload, matches);
+            return deliver(kind, name, payload, matchingPatterns);
         }
-        int count = subscriberCount(kind, name);
+        int receiverCount = subscriberCount(kind, name);
         long bytes = (long) name.bytes().length + payload.length;
-        for (var match : matches) {
-            count += subscriberCount(Kind.PATTERN, match);
+        for (var match : matchingPatterns) {
+            receiverCount += subscriberCount(Kind.PATTERN, match);
             bytes += subscriptionHeapBytes(match); // the subscription may end meanwhile
         }
-        if (count > 0) {
-            deliveryQueue.add(bytes, () -> deliver(kind, name, payload, matches));
+        if (receiverCount > 0) {
+            deliveryQueue.enqueueOrRunNow(bytes, () -> deliver(kind, name, payload, matchingPatterns));
         }
-        return count;
+        return receiverCount;
     }
 
-    private int deliver(Kind kind, Name name, byte[] payload, List<Name> matches) {
+    private int deliver(Kind kind, Name name, byte[] payload, List<Name> matchingPatterns) {
         synchronized (channelLockOf(name)) {
-            int count = deliverToChannel(kind, name, payload);
-            if (!matches.isEmpty()) {
+            int receiverCount = deliverToChannel(kind, name, payload);
+            if (!matchingPatterns.isEmpty()) {
                 var message = new Message(name, payload);
-                for (var match : matches) {
-                    count += deliverToSubscribers(
+                for (var match : matchingPatterns) {
+                    receiverCount += deliverToSubscribers(
                             message,
                             Kind.PATTERN,
                             match,
                             subscribersByName(Kind.PATTERN).getOrDefault(match, Set.of()));
                 }
             }
-            return count;
+            return receiverCount;
         }
     }
 
@@ -217,26 +217,30 @@ public final class Channels {
     }
 
     private long patternMatchingCost(int channelBytes) {
-        long count = patternCount();
-        long repeatedMax = MATCHING_BUDGET_BYTES + Glob.REPEATED_COMPARISONS_MAX + count * BACKTRACK_BYTES_OVER_BUDGET;
-        long repeated = Math.min(patternBytesAfterWildcards.get() * channelBytes, repeatedMax);
-        long ofLongPatterns = Math.max(0, totalPatternBytes.get() - count * COMPARED_BYTES_PER_STEP) + repeated;
-        return count * (1L + channelBytes / COMPARED_BYTES_PER_STEP) + ofLongPatterns / COMPARED_BYTES_PER_STEP;
+        long patternCount = patternCount();
+        long backtrackingBytesMax = COMPARED_BYTES_PER_MESSAGE_MAX
+                + Glob.REPEATED_COMPARISONS_MAX
+                + patternCount * REDUCED_BACKTRACKING_BYTES_MAX;
+        long backtrackingBytes = Math.min(patternBytesAfterWildcards.get() * channelBytes, backtrackingBytesMax);
+        long longPatternBytes =
+                Math.max(0, totalPatternBytes.get() - patternCount * COMPARED_BYTES_PER_WORK_UNIT) + backtrackingBytes;
+        return patternCount * (1L + channelBytes / COMPARED_BYTES_PER_WORK_UNIT)
+                + longPatternBytes / COMPARED_BYTES_PER_WORK_UNIT;
     }
 
     /// An upper limit for the receivers of a keyspace event.
-    int keyspaceEventSubscriptions() {
-        return keyspaceEventSubscriptions.get();
+    int keyspaceEventSubscriptionCount() {
+        return keyspaceEventSubscriptionCount.get();
     }
 
     /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
-    long queueWaitCost(long bytes) {
+    long deliveryQueueWaitCost(long bytes) {
         return deliveryQueue.wouldBeOverHalfFull(bytes) ? Call.EVENT_LOOP_WORK_STEPS_MAX + 1 : 0;
     }
 
-    /// See [DeliveryQueue#isBehind()].
+    /// See [DeliveryQueue#needsBackPressure()].
     boolean isDeliveryBehind() {
-        return deliveryQueue.isBehind();
+        return deliveryQueue.needsBackPressure();
     }
 
     /// Delivers a message to all subscribers of a shard channel on this node.
@@ -258,8 +262,10 @@ public final class Channels {
     }
 
     private int deliverToChannel(Kind kind, Name channel, byte[] payload) {
-        var found = subscribersByName(kind).get(channel);
-        return found == null ? 0 : deliverToSubscribers(new Message(channel, payload), kind, channel, found);
+        var subscribers = subscribersByName(kind).get(channel);
+        return subscribers == null
+                ? 0
+                : deliverToSubscribers(new Message(channel, payload), kind, channel, subscribers);
     }
 
     private List<Name> matchingPatterns(Name channel) {
@@ -277,33 +283,36 @@ public final class Channels {
             return List.of();
         }
         var matches = new ArrayList<Name>();
-        long compared = 0;
-        long pauseAt = Thread.currentThread().isVirtual() ? COMPARED_BYTES_PER_YIELD : Long.MAX_VALUE;
+        long comparedBytes = 0;
+        long nextYieldAtBytes = Thread.currentThread().isVirtual() ? COMPARED_BYTES_PER_YIELD : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
-            for (var pattern : patterns) {
-                int repeatedMax =
-                        compared < MATCHING_BUDGET_BYTES ? Glob.REPEATED_COMPARISONS_MAX : BACKTRACK_BYTES_OVER_BUDGET;
-                int result = Glob.matchAndCountBytes(buffer.copyOf(pattern), channel, false, repeatedMax);
-                compared += Math.abs(result);
-                if (result > 0) {
+            for (var pattern : subscribedPatterns) {
+                int backtrackingBytesMax = comparedBytes < COMPARED_BYTES_PER_MESSAGE_MAX
+                        ? Glob.REPEATED_COMPARISONS_MAX
+                        : REDUCED_BACKTRACKING_BYTES_MAX;
+                int signedComparedBytes =
+                        Glob.matchAndCountBytes(buffer.copyOf(pattern), channel, false, backtrackingBytesMax);
+                comparedBytes += Math.abs(signedComparedBytes);
+                if (signedComparedBytes > 0) {
                     matches.add(pattern);
                 }
-                if (compared > pauseAt) {
+                if (comparedBytes > nextYieldAtBytes) {
                     LockSupport.parkNanos(1);
-                    pauseAt = compared + COMPARED_BYTES_PER_YIELD;
+                    nextYieldAtBytes = comparedBytes + COMPARED_BYTES_PER_YIELD;
                 }
             }
         }
         return Collections.unmodifiableList(matches);
     }
 
-    private static int deliverToSubscribers(Message message, Kind kind, Name subscribed, Set<Subscriber> to) {
-        int count = 0;
-        for (var subscriber : to) {
-            subscriber.deliver(message, kind, subscribed);
-            count++;
+    private static int deliverToSubscribers(
+            Message message, Kind kind, Name subscribedName, Set<Subscriber> subscribers) {
+        int receiverCount = 0;
+        for (var subscriber : subscribers) {
+            subscriber.deliver(message, kind, subscribedName);
+            receiverCount++;
         }
-        return count;
+        return receiverCount;
     }
 
     /// Adds a subscription, unless it exists. Called on the session's event loop.
@@ -312,26 +321,26 @@ public final class Channels {
     ///     patterns would be too long
     void subscribe(Session session, Kind kind, Name name) {
         if (kind == Kind.PATTERN
-                && totalPatternBytes.get() + name.bytes().length > patternBytesMax
+                && totalPatternBytes.get() + name.bytes().length > totalPatternBytesMax
                 && !subscribersByName(kind).containsKey(name)) {
-            throw CommandException.error("all patterns together may have only " + patternBytesMax + " bytes");
+            throw CommandException.error("all patterns together may have only " + totalPatternBytesMax + " bytes");
         }
         var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> addSubscriber(session));
         if (!subscriber.subscriptionsOf(kind).contains(name)) {
             session.chargeHeap(subscriptionHeapBytes(name));
             subscriber.subscriptionsOf(kind).add(name);
-            keyspaceEventSubscriptions.addAndGet(mayMatchKeyspaceEvents(kind, name) ? 1 : 0);
-            subscribersByName(kind).compute(name, (same, before) -> {
-                var set = before;
-                if (set == null) {
-                    set = new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet);
+            keyspaceEventSubscriptionCount.addAndGet(mayMatchKeyspaceEvents(kind, name) ? 1 : 0);
+            subscribersByName(kind).compute(name, (subscribedName, existingSubscribers) -> {
+                var subscribers = existingSubscribers;
+                if (subscribers == null) {
+                    subscribers = new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet);
                     if (kind == Kind.PATTERN) {
-                        patterns.add(name);
+                        subscribedPatterns.add(name);
                         updatePatternBytes(name, 1);
                     }
                 }
-                set.add(subscriber);
-                return set;
+                subscribers.add(subscriber);
+                return subscribers;
             });
             subscriber.updateSubscriptionCounts();
         }
@@ -344,7 +353,7 @@ public final class Channels {
     private Subscriber addSubscriber(Session session) {
         session.chargeHeap(SUBSCRIBER_HEAP_BYTES);
         session.addDisconnectTask(this, () -> unsubscribeAll(session));
-        var subscriber = new Subscriber(session, unsentBytesMax);
+        var subscriber = new Subscriber(session, subscriberBacklogBytesMax);
         subscriberOfSession.put(session, subscriber);
         return subscriber;
     }
@@ -361,19 +370,19 @@ public final class Channels {
 
     /// The channels of keyspace events begin with an underscore.
     private static boolean mayMatchKeyspaceEvents(Kind kind, Name name) {
-        var beginnings = kind == Kind.PATTERN ? "_*?[\\" : "_";
-        return name.bytes().length > 0 && beginnings.indexOf(name.bytes()[0]) >= 0;
+        var possibleFirstCharacters = kind == Kind.PATTERN ? "_*?[\\" : "_";
+        return name.bytes().length > 0 && possibleFirstCharacters.indexOf(name.bytes()[0]) >= 0;
     }
 
     private void removeSubscription(Subscriber subscriber, Kind kind, Name name) {
-        keyspaceEventSubscriptions.addAndGet(mayMatchKeyspaceEvents(kind, name) ? -1 : 0);
-        subscribersByName(kind).computeIfPresent(name, (same, set) -> {
-            set.remove(subscriber);
-            if (!set.isEmpty()) {
-                return set;
+        keyspaceEventSubscriptionCount.addAndGet(mayMatchKeyspaceEvents(kind, name) ? -1 : 0);
+        subscribersByName(kind).computeIfPresent(name, (subscribedName, subscribers) -> {
+            subscribers.remove(subscriber);
+            if (!subscribers.isEmpty()) {
+                return subscribers;
             }
             if (kind == Kind.PATTERN) {
-                patterns.remove(name);
+                subscribedPatterns.remove(name);
                 updatePatternBytes(name, -1);
             }
             return null;
@@ -383,10 +392,12 @@ public final class Channels {
     /// @param sign 1 if the pattern got its first subscriber; -1 if it lost its last
     private void updatePatternBytes(Name pattern, long sign) {
         var bytes = pattern.bytes();
-        int star = Bytes.indexOf(bytes, (byte) '*');
+        int firstStarIndex = Bytes.indexOf(bytes, (byte) '*');
         totalPatternBytes.addAndGet(sign * bytes.length);
         patternBytesAfterWildcards.addAndGet(
-                star < 0 ? 0 : sign * Math.max(0, bytes.length - star - COMPARED_BYTES_PER_STEP));
+                firstStarIndex < 0
+                        ? 0
+                        : sign * Math.max(0, bytes.length - firstStarIndex - COMPARED_BYTES_PER_WORK_UNIT));
     }
 
     /// The session's subscriptions, in the order in which they were made. On the session's event loop.
@@ -455,39 +466,39 @@ public final class Channels {
 
     /// The clients with subscriptions for which they have no permission, or have lost it.
     public Set<Session> unauthorizedSubscribers(Permission permission) {
-        var found = new HashSet<Session>();
+        var unauthorizedSessions = new HashSet<Session>();
         for (var kind : Kind.values()) {
             subscribersByName(kind).forEach((name, subscribers) -> {
                 try (var buffer = new NameBuffer()) {
                     var bytes = buffer.copyOf(name);
                     for (var subscriber : subscribers) {
                         if (!permission.allows(subscriber.session(), bytes, kind == Kind.PATTERN)) {
-                            found.add(subscriber.session());
+                            unauthorizedSessions.add(subscriber.session());
                         }
                     }
                 }
             });
         }
-        return found;
+        return unauthorizedSessions;
     }
 
     /// The channels that have subscribers, not counting pattern subscriptions.
     List<Name> activeChannels(Kind kind, @Nullable NamePattern pattern) {
-        var found = new ArrayList<Name>();
+        var channelNames = new ArrayList<Name>();
         try (var buffer = new NameBuffer()) {
             for (var name : subscribersByName(kind).keySet()) {
                 if (pattern == null || pattern.matches(buffer.copyOf(name))) {
-                    found.add(name);
+                    channelNames.add(name);
                 }
             }
         }
-        return found;
+        return channelNames;
     }
 
     /// The number of subscribers of the channel, not counting pattern subscriptions.
     int subscriberCount(Kind kind, Name name) {
-        var found = subscribersByName(kind).get(name);
-        return found == null ? 0 : found.size();
+        var subscribers = subscribersByName(kind).get(name);
+        return subscribers == null ? 0 : subscribers.size();
     }
 
     /// Whether there are any subscriptions.

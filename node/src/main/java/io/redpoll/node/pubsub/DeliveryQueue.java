@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 /// Messages that a background thread delivers in order: keyspace events for many patterns or
 /// subscribers, and the messages that were published after them. Safe for any thread.
 final class DeliveryQueue {
-    private static final long BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 8;
-    private static final long BACK_PRESSURE_BYTES = Math.min(256 << 10, BYTES_MAX / 4);
+    private static final long QUEUED_BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 8;
+    private static final long BACK_PRESSURE_BYTES = Math.min(256 << 10, QUEUED_BYTES_MAX / 4);
 
     /// The approximate heap memory of a queued message, without its bytes.
     private static final int MESSAGE_HEAP_BYTES = 200;
@@ -33,21 +33,21 @@ final class DeliveryQueue {
     }
 
     /// Whether so many messages wait that the sources of further ones should pause.
-    boolean isBehind() {
+    boolean needsBackPressure() {
         return heapAccount.usedBytes() > BACK_PRESSURE_BYTES;
     }
 
-    /// Whether [#add(long, Runnable)] may soon have to wait for a message of this size.
+    /// Whether [#enqueueOrRunNow(long, Runnable)] may soon have to wait for a message of this size.
     boolean wouldBeOverHalfFull(long bytes) {
-        return !isEmpty() && heapAccount.usedBytes() + bytes > BYTES_MAX / 2;
+        return !isEmpty() && heapAccount.usedBytes() + bytes > QUEUED_BYTES_MAX / 2;
     }
 
     /// Runs a delivery after all earlier ones. Waits if the queue is full.
     ///
     /// @param bytes the heap memory that the delivery keeps
-    void add(long bytes, Runnable delivery) {
-        long charged = MESSAGE_HEAP_BYTES + bytes;
-        if (!awaitRoom(charged)) {
+    void enqueueOrRunNow(long bytes, Runnable delivery) {
+        long chargedBytes = MESSAGE_HEAP_BYTES + bytes;
+        if (!awaitAndReserveRoom(chargedBytes)) {
             delivery.run();
             return;
         }
@@ -55,22 +55,23 @@ final class DeliveryQueue {
             try {
                 delivery.run();
             } finally {
-                releaseRoom(charged);
+                releaseRoom(chargedBytes);
             }
         });
     }
 
-    /// Like [#add(long, Runnable)], but drops the delivery if it would fill more than half of the queue.
-    synchronized void addOrDrop(long bytes, Runnable delivery) {
-        if (heapAccount.usedBytes() + MESSAGE_HEAP_BYTES + bytes <= BYTES_MAX / 2) {
-            add(bytes, delivery);
+    /// Like [#enqueueOrRunNow(long, Runnable)], but drops the delivery if it would fill more than half of the
+    /// queue.
+    synchronized void enqueueOrDropIfHalfFull(long bytes, Runnable delivery) {
+        if (heapAccount.usedBytes() + MESSAGE_HEAP_BYTES + bytes <= QUEUED_BYTES_MAX / 2) {
+            enqueueOrRunNow(bytes, delivery);
         }
     }
 
     /// @return false if the message is too large even for the empty queue, or if the node is shutting down
-    private synchronized boolean awaitRoom(long bytes) {
+    private synchronized boolean awaitAndReserveRoom(long bytes) {
         try {
-            while (heapAccount.usedBytes() + bytes > BYTES_MAX) {
+            while (heapAccount.usedBytes() + bytes > QUEUED_BYTES_MAX) {
                 if (isEmpty()) {
                     return false;
                 }

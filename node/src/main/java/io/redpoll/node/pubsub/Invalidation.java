@@ -21,7 +21,7 @@ final class Invalidation implements Mailbox.PushMessage {
 
     /// Replaces any number of invalidations if too many are queued: it says that all keys may have changed. It is also
     /// delivered to a client that is the target of a redirection.
-    static final Invalidation ALL_KEYS_ON_OVERFLOW = forAllKeys().asRedirected();
+    static final Invalidation INVALIDATE_ALL_ON_OVERFLOW = forAllKeys().asRedirected();
 
     private final byte[] resp3Header;
     private final byte[] resp2Header;
@@ -70,8 +70,9 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     /// For a session whose redirection target has disconnected.
-    static Invalidation forBrokenRedirect(long id) {
-        return new Invalidation(ascii(">2\r\n$21\r\ntracking-redir-broken\r\n"), new byte[0], ascii(":" + id + "\r\n"));
+    static Invalidation forBrokenRedirect(long redirectClientId) {
+        return new Invalidation(
+                ascii(">2\r\n$21\r\ntracking-redir-broken\r\n"), new byte[0], ascii(":" + redirectClientId + "\r\n"));
     }
 
     /// The same message for a session that receives it on behalf of another.
@@ -90,11 +91,11 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     @Override
-    public void writeTo(ByteBuf out, Session to) {
-        if (to.reply().protocol() >= 3) {
+    public void writeTo(ByteBuf out, Session recipient) {
+        if (recipient.reply().protocol() >= 3) {
             out.writeBytes(resp3Header);
             out.writeBytes(encodedKeys.length == 0 ? RESP3_NULL : encodedKeys);
-        } else if (isRedirected && to.subscriptions().isSubscriber()) {
+        } else if (isRedirected && recipient.subscriptions().isSubscriber()) {
             out.writeBytes(resp2Header);
             out.writeBytes(encodedKeys.length == 0 ? RESP2_NIL : encodedKeys);
         }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// commands of a batch. Clients rely on this order, which is that of Redis.
 public final class Invalidator {
     /// The most keys that are evicted from the tracking table for each new one, if the table is too large.
-    private static final int EVICTIONS_PER_KEY_MAX = 100;
+    private static final int EVICTIONS_PER_TRACKED_KEY_MAX = 100;
 
     /// The heap limit for the names of keys that are changed together. Above it, clients are told to drop all keys.
     private static final long KEY_NAMES_BYTES_MAX = Math.min(4 << 20, HeapBudget.COMMANDS.bytesMax() / 32);
@@ -42,7 +42,7 @@ public final class Invalidator {
 
     private final Tracking tracking;
     private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
-    private final TrackingTable.Ids removedReaderIds = new TrackingTable.Ids();
+    private final TrackingTable.Ids clientIdsToInvalidate = new TrackingTable.Ids();
     private final KeyPositions keyPositions = new KeyPositions();
     private List<Invalidation> currentSessionMessages = new ArrayList<>();
 
@@ -50,7 +50,7 @@ public final class Invalidator {
     /// invalidation of all keys replaces them.
     private final List<Invalidation> blockedSessionMessages = new ArrayList<>();
 
-    private long blockedSessionBytes;
+    private long blockedSessionMessageBytes;
     private @Nullable Session servedBlockedSession;
 
     /// Keys changed since the last [#endBatch()], each with the session that changed it last; for changes without a
@@ -62,18 +62,18 @@ public final class Invalidator {
 
     /// The size of the messages about the keys in `changedKeys`. If it exceeds [#KEY_NAMES_BYTES_MAX], the names
     /// are dropped.
-    private long broadcastBytes;
+    private long pendingBroadcastBytes;
 
     /// The size of the invalidations for the current session since its last reply. If it exceeds
     /// [#KEY_NAMES_BYTES_MAX], a single invalidation of all keys replaces them.
-    private long currentSessionBytes;
+    private long currentSessionMessageBytes;
 
     private @Nullable Session currentSession;
 
     /// The client's own session. It differs from `currentSession` if the commands run on another thread.
     private @Nullable Session writingSession;
 
-    private boolean isReplying;
+    private boolean isInsideCommandReply;
 
     public Invalidator(Tracking tracking) {
         this.tracking = tracking;
@@ -87,44 +87,44 @@ public final class Invalidator {
 
     /// Called before a command of the session. Messages to the session wait for [#endCommand()].
     public void beginCommand() {
-        isReplying = true;
+        isInsideCommandReply = true;
     }
 
     /// Called when the session's command has replied.
     public void endCommand() {
-        isReplying = false;
+        isInsideCommandReply = false;
         var session = currentSession;
         if (!currentSessionMessages.isEmpty() && session != null) {
             currentSessionMessages.forEach(message -> appendToReply(message, session));
             currentSessionMessages = new ArrayList<>();
         }
-        currentSessionBytes = 0;
+        currentSessionMessageBytes = 0;
     }
 
     /// Called before a blocked session is served. Messages to it wait for [#releaseHeldMessages()].
-    public void holdMessagesFor(Session blocked) {
-        servedBlockedSession = blocked.delegation().clientSession();
+    public void holdMessagesFor(Session blockedSession) {
+        servedBlockedSession = blockedSession.delegation().clientSession();
     }
 
     /// Called when the blocked session has its reply.
     public void releaseHeldMessages() {
-        var to = Objects.requireNonNull(servedBlockedSession);
+        var recipient = Objects.requireNonNull(servedBlockedSession);
         for (var message : blockedSessionMessages) {
-            to.mailbox().putOrSummarize(message, Invalidation.ALL_KEYS_ON_OVERFLOW);
+            recipient.mailbox().putOrSummarize(message, Invalidation.INVALIDATE_ALL_ON_OVERFLOW);
         }
         blockedSessionMessages.clear();
-        blockedSessionBytes = 0;
+        blockedSessionMessageBytes = 0;
         servedBlockedSession = null;
     }
 
     /// Whether [#endBatch()] has something to send.
     public boolean hasPendingBroadcasts() {
-        return broadcastBytes > 0;
+        return pendingBroadcastBytes > 0;
     }
 
     /// Called after each batch of commands, and after each step of a background task that changes keys.
     public void endBatch() {
-        if (broadcastBytes > KEY_NAMES_BYTES_MAX) {
+        if (pendingBroadcastBytes > KEY_NAMES_BYTES_MAX) {
             broadcastAllKeysInvalid();
         } else if (!lastWriterByChangedKey.isEmpty()) {
             broadcastChangedKeys();
@@ -136,19 +136,19 @@ public final class Invalidator {
         if (heapAccount.usedBytes() > 0) {
             heapAccount.release(heapAccount.usedBytes());
         }
-        broadcastBytes = 0;
-        currentSessionBytes = 0;
+        pendingBroadcastBytes = 0;
+        currentSessionMessageBytes = 0;
         currentSession = null;
         writingSession = null;
     }
 
-    private static void appendToReply(Invalidation message, Session to) {
-        var bytes = Unpooled.buffer(message.encodedBytes() + 64);
-        message.writeTo(bytes, to);
-        var written = new byte[bytes.readableBytes()];
-        bytes.readBytes(written);
-        bytes.release();
-        to.reply().rawBytes(written);
+    private static void appendToReply(Invalidation message, Session recipient) {
+        var buffer = Unpooled.buffer(message.encodedBytes() + 64);
+        message.writeTo(buffer, recipient);
+        var encodedMessage = new byte[buffer.readableBytes()];
+        buffer.readBytes(encodedMessage);
+        buffer.release();
+        recipient.reply().rawBytes(encodedMessage);
     }
 
     /// Notes that a session has read a call's keys, if the session [remembers][Session#tracksReadKeys()] what it
@@ -158,24 +158,24 @@ public final class Invalidator {
         if (!command.hasKeys()) {
             return;
         }
-        long id = reader.delegation().clientSession().id();
+        long clientId = reader.delegation().clientSession().id();
         command.findKeys(call, keyPositions);
         for (int i = 0; i < keyPositions.count(); i++) {
-            tracking.table().add(call.at(keyPositions.positionOf(i)), id);
-            evictIfOverfull(EVICTIONS_PER_KEY_MAX);
+            tracking.table().add(call.at(keyPositions.positionOf(i)), clientId);
+            evictTrackedKeysIfOverLimit(EVICTIONS_PER_TRACKED_KEY_MAX);
         }
     }
 
     /// Removes keys from the table if it has too many.
-    void evictIfOverfull(int evictionsMax) {
+    void evictTrackedKeysIfOverLimit(int evictionsMax) {
         for (int i = 0; i < evictionsMax && tracking.isTableOverLimit(); i++) {
-            if (!tracking.table().removeRandomKey(removedReaderIds)) {
+            if (!tracking.table().removeRandomKey(clientIdsToInvalidate)) {
                 return;
             }
             notifyReaders(
-                    removedReaderIds.evictedKey == null
+                    clientIdsToInvalidate.evictedKey == null
                             ? Invalidation.forAllKeys()
-                            : Invalidation.forKey(removedReaderIds.evictedKey),
+                            : Invalidation.forKey(clientIdsToInvalidate.evictedKey),
                     null);
         }
     }
@@ -186,10 +186,10 @@ public final class Invalidator {
             onLongKeyChanged(key);
             return;
         }
-        if (tracking.prefixCount() > 0 && broadcastBytes <= KEY_NAMES_BYTES_MAX) {
+        if (tracking.prefixCount() > 0 && pendingBroadcastBytes <= KEY_NAMES_BYTES_MAX) {
             queueForBroadcast(key);
         }
-        if (tracking.table().remove(key, removedReaderIds)) {
+        if (tracking.table().remove(key, clientIdsToInvalidate)) {
             notifyReaders(Invalidation.forKey(key.toBytes()), writingSession);
         }
     }
@@ -197,14 +197,14 @@ public final class Invalidator {
     /// Handles the change of a key with a very long name. The name may be as large as the heap, so it is not sent:
     /// clients that may have cached the key are told to drop all keys instead.
     private void onLongKeyChanged(Slice key) {
-        if (tracking.table().remove(key, removedReaderIds)) {
+        if (tracking.table().remove(key, clientIdsToInvalidate)) {
             notifyReaders(Invalidation.forAllKeys(), writingSession);
         }
-        tracking.prefixes().forEachMatching(key, prefix -> {
-            for (var tracker : prefix.sessions()) {
-                var mode = tracker.subscriptions().tracking();
-                if (mode != null && !(mode.skipsOwnWrites() && tracker == writingSession)) {
-                    sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
+        tracking.broadcastPrefixes().forEachMatching(key, prefix -> {
+            for (var trackingSession : prefix.trackingSessions()) {
+                var trackingMode = trackingSession.subscriptions().tracking();
+                if (trackingMode != null && !(trackingMode.skipsOwnWrites() && trackingSession == writingSession)) {
+                    sendToClientOrRedirect(trackingSession, trackingMode, Invalidation.forAllKeys());
                 }
             }
         });
@@ -213,16 +213,16 @@ public final class Invalidator {
     /// Records a changed key for the broadcast at the end of the batch. Its size counts once for each matching prefix,
     /// because each prefix gets its own message.
     private void queueForBroadcast(Slice key) {
-        int messages = tracking.prefixes().forEachMatching(key, _ -> {});
-        if (messages == 0) {
+        int matchingPrefixCount = tracking.broadcastPrefixes().forEachMatching(key, _ -> {});
+        if (matchingPrefixCount == 0) {
             return;
         }
-        Object by = writingSession == null ? this : writingSession;
-        writingSessions.add(by);
-        if (lastWriterByChangedKey.put(key.toBytes(), by) == null) {
-            broadcastBytes =
-                    reserveHeapForKeyNames(broadcastBytes + (long) messages * (key.length() + KEY_NAME_OVERHEAD_BYTES));
-            if (broadcastBytes > KEY_NAMES_BYTES_MAX) {
+        Object writer = writingSession == null ? this : writingSession;
+        writingSessions.add(writer);
+        if (lastWriterByChangedKey.put(key.toBytes(), writer) == null) {
+            pendingBroadcastBytes = reserveHeapForKeyNames(
+                    pendingBroadcastBytes + (long) matchingPrefixCount * (key.length() + KEY_NAME_OVERHEAD_BYTES));
+            if (pendingBroadcastBytes > KEY_NAMES_BYTES_MAX) {
                 lastWriterByChangedKey.clear();
             }
         }
@@ -240,14 +240,16 @@ public final class Invalidator {
     }
 
     private void notifyReaders(Invalidation message, @Nullable Session writer) {
-        for (int i = 0; i < removedReaderIds.count; i++) {
-            var tracker = tracking.sessions().find(removedReaderIds.ids[i]);
-            var mode = tracker == null ? null : tracker.subscriptions().tracking();
-            if (tracker != null
-                    && mode != null
-                    && !mode.isBroadcastMode()
-                    && !(mode.skipsOwnWrites() && tracker == writer)) {
-                sendToClientOrRedirect(tracker, mode, message);
+        for (int i = 0; i < clientIdsToInvalidate.count; i++) {
+            var trackingSession = tracking.sessions().find(clientIdsToInvalidate.sessionIds[i]);
+            var trackingMode = trackingSession == null
+                    ? null
+                    : trackingSession.subscriptions().tracking();
+            if (trackingSession != null
+                    && trackingMode != null
+                    && !trackingMode.isBroadcastMode()
+                    && !(trackingMode.skipsOwnWrites() && trackingSession == writer)) {
+                sendToClientOrRedirect(trackingSession, trackingMode, message);
             }
         }
     }
@@ -255,25 +257,25 @@ public final class Invalidator {
     /// Called when a database was emptied, or all data replaced.
     public void invalidateAll() {
         tracking.clearTable();
-        for (var tracker : tracking.trackingSessions()) {
-            var mode = tracker.subscriptions().tracking();
-            if (mode != null) {
-                sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
+        for (var trackingSession : tracking.trackingSessions()) {
+            var trackingMode = trackingSession.subscriptions().tracking();
+            if (trackingMode != null) {
+                sendToClientOrRedirect(trackingSession, trackingMode, Invalidation.forAllKeys());
             }
         }
     }
 
     private void broadcastAllKeysInvalid() {
-        for (var tracker : tracking.trackingSessions()) {
-            var mode = tracker.subscriptions().tracking();
-            if (mode != null && mode.isBroadcastMode()) {
-                sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
+        for (var trackingSession : tracking.trackingSessions()) {
+            var trackingMode = trackingSession.subscriptions().tracking();
+            if (trackingMode != null && trackingMode.isBroadcastMode()) {
+                sendToClientOrRedirect(trackingSession, trackingMode, Invalidation.forAllKeys());
             }
         }
     }
 
     private void broadcastChangedKeys() {
-        for (var prefix : tracking.prefixes().all()) {
+        for (var prefix : tracking.broadcastPrefixes().all()) {
             var keys = new ArrayList<byte[]>();
             for (var key : lastWriterByChangedKey.tailMap(prefix.bytes()).keySet()) {
                 if (!prefix.isPrefixOf(key)) {
@@ -283,75 +285,79 @@ public final class Invalidator {
             }
             if (!keys.isEmpty()) {
                 var message = Invalidation.forKeys(keys);
-                for (var tracker : prefix.sessions()) {
-                    sendBroadcastTo(keys, message, tracker);
+                for (var trackingSession : prefix.trackingSessions()) {
+                    sendBroadcastTo(keys, message, trackingSession);
                 }
             }
         }
     }
 
-    private void sendBroadcastTo(List<byte[]> keys, Invalidation fullMessage, Session tracker) {
-        var mode = tracker.subscriptions().tracking();
-        if (mode == null) {
+    private void sendBroadcastTo(List<byte[]> keys, Invalidation fullMessage, Session trackingSession) {
+        var trackingMode = trackingSession.subscriptions().tracking();
+        if (trackingMode == null) {
             return;
         }
-        if (!mode.skipsOwnWrites() || !writingSessions.contains(tracker)) {
-            sendToClientOrRedirect(tracker, mode, fullMessage);
+        if (!trackingMode.skipsOwnWrites() || !writingSessions.contains(trackingSession)) {
+            sendToClientOrRedirect(trackingSession, trackingMode, fullMessage);
             return;
         }
         var changedByOthers = keys.stream()
-                .filter(key -> lastWriterByChangedKey.get(key) != tracker)
+                .filter(key -> lastWriterByChangedKey.get(key) != trackingSession)
                 .toList();
         if (!changedByOthers.isEmpty()) {
-            sendToClientOrRedirect(tracker, mode, Invalidation.forKeys(changedByOthers));
+            sendToClientOrRedirect(trackingSession, trackingMode, Invalidation.forKeys(changedByOthers));
         }
     }
 
-    private void sendToClientOrRedirect(Session tracker, KeyTracking mode, Invalidation message) {
-        if (mode.redirectClientId() == 0) {
-            send(tracker, message);
+    private void sendToClientOrRedirect(Session trackingSession, KeyTracking trackingMode, Invalidation message) {
+        if (trackingMode.redirectClientId() == 0) {
+            send(trackingSession, message);
             return;
         }
-        var other = tracking.sessions().find(mode.redirectClientId());
-        if (other == null) {
-            mode.markRedirectBroken();
-            send(tracker, Invalidation.forBrokenRedirect(mode.redirectClientId()));
+        var redirectSession = tracking.sessions().find(trackingMode.redirectClientId());
+        if (redirectSession == null) {
+            trackingMode.markRedirectBroken();
+            send(trackingSession, Invalidation.forBrokenRedirect(trackingMode.redirectClientId()));
         } else {
-            send(other, message.asRedirected());
+            send(redirectSession, message.asRedirected());
         }
     }
 
-    private void send(Session to, Invalidation message) {
-        if (to != currentSession && to == servedBlockedSession) {
+    private void send(Session recipient, Invalidation message) {
+        if (recipient != currentSession && recipient == servedBlockedSession) {
             holdForBlockedSession(message);
-        } else if (to != currentSession) {
-            to.mailbox().putOrSummarize(message, Invalidation.ALL_KEYS_ON_OVERFLOW);
-        } else if (isReplying) {
+        } else if (recipient != currentSession) {
+            recipient.mailbox().putOrSummarize(message, Invalidation.INVALIDATE_ALL_ON_OVERFLOW);
+        } else if (isInsideCommandReply) {
             holdUntilCommandEnds(message);
-        } else if (currentSessionBytes <= KEY_NAMES_BYTES_MAX) {
-            currentSessionBytes += message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES;
-            appendToReply(currentSessionBytes <= KEY_NAMES_BYTES_MAX ? message : Invalidation.ALL_KEYS_ON_OVERFLOW, to);
+        } else if (currentSessionMessageBytes <= KEY_NAMES_BYTES_MAX) {
+            currentSessionMessageBytes += message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES;
+            appendToReply(
+                    currentSessionMessageBytes <= KEY_NAMES_BYTES_MAX
+                            ? message
+                            : Invalidation.INVALIDATE_ALL_ON_OVERFLOW,
+                    recipient);
         }
     }
 
     private void holdForBlockedSession(Invalidation message) {
-        blockedSessionBytes += message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES;
-        if (blockedSessionBytes <= UNACCOUNTED_BYTES_MAX) {
+        blockedSessionMessageBytes += message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES;
+        if (blockedSessionMessageBytes <= UNACCOUNTED_BYTES_MAX) {
             blockedSessionMessages.add(message);
         } else {
             blockedSessionMessages.clear();
-            blockedSessionMessages.add(Invalidation.ALL_KEYS_ON_OVERFLOW);
+            blockedSessionMessages.add(Invalidation.INVALIDATE_ALL_ON_OVERFLOW);
         }
     }
 
     private void holdUntilCommandEnds(Invalidation message) {
-        currentSessionBytes =
-                reserveHeapForKeyNames(currentSessionBytes + message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES);
-        if (currentSessionBytes <= KEY_NAMES_BYTES_MAX) {
+        currentSessionMessageBytes =
+                reserveHeapForKeyNames(currentSessionMessageBytes + message.encodedBytes() + KEY_NAME_OVERHEAD_BYTES);
+        if (currentSessionMessageBytes <= KEY_NAMES_BYTES_MAX) {
             currentSessionMessages.add(message);
         } else {
             currentSessionMessages.clear();
-            currentSessionMessages.add(Invalidation.ALL_KEYS_ON_OVERFLOW);
+            currentSessionMessages.add(Invalidation.INVALIDATE_ALL_ON_OVERFLOW);
         }
     }
 }

@@ -13,14 +13,14 @@ final class Message {
     private static final byte[] LINE_END = {'\r', '\n'};
 
     /// For each kind, the bytes before the names. The first byte is left out, because the two protocols differ in it.
-    private static final byte[][] PREFIX_BY_KIND = Stream.of(Kind.values())
+    private static final byte[][] ENCODED_HEADER_BY_KIND = Stream.of(Kind.values())
             .map(kind ->
                     (kind == Kind.PATTERN ? 4 : 3) + "\r\n$" + kind.messageType.length() + "\r\n" + kind.messageType)
             .map(start -> ascii(start + "\r\n"))
             .toArray(byte[][]::new);
 
     /// The channel's name and the payload's length.
-    private final byte[] channelHeader;
+    private final byte[] encodedChannelAndPayloadLength;
 
     private final byte[] payload;
     private final Mailbox.SharedBytes sharedBytes;
@@ -32,9 +32,9 @@ final class Message {
         out.writeBytes(channel.bytes());
         out.writeBytes(LINE_END);
         out.writeBytes(bulkLengthLine(payload));
-        this.channelHeader = out.toByteArray();
+        this.encodedChannelAndPayloadLength = out.toByteArray();
         this.payload = payload;
-        this.sharedBytes = new Mailbox.SharedBytes(2L * channelHeader.length + payload.length);
+        this.sharedBytes = new Mailbox.SharedBytes(2L * encodedChannelAndPayloadLength.length + payload.length);
     }
 
     private static byte[] bulkLengthLine(byte[] bulk) {
@@ -51,17 +51,21 @@ final class Message {
 
     /// The size in RESP, without a pattern.
     int encodedBytes(Kind kind) {
-        return 1 + PREFIX_BY_KIND[kind.ordinal()].length + channelHeader.length + payload.length + LINE_END.length;
+        return 1
+                + ENCODED_HEADER_BY_KIND[kind.ordinal()].length
+                + encodedChannelAndPayloadLength.length
+                + payload.length
+                + LINE_END.length;
     }
 
-    /// @param subscribed the channel or pattern of the subscription
-    void writeTo(ByteBuf out, int protocol, Kind kind, Name subscribed) {
-        out.writeByte(protocol >= 3 ? '>' : '*').writeBytes(PREFIX_BY_KIND[kind.ordinal()]);
+    /// @param subscribedPattern the channel or pattern of the subscription
+    void writeTo(ByteBuf out, int protocol, Kind kind, Name subscribedPattern) {
+        out.writeByte(protocol >= 3 ? '>' : '*').writeBytes(ENCODED_HEADER_BY_KIND[kind.ordinal()]);
         if (kind == Kind.PATTERN) {
-            out.writeBytes(bulkLengthLine(subscribed.bytes()))
-                    .writeBytes(subscribed.bytes())
+            out.writeBytes(bulkLengthLine(subscribedPattern.bytes()))
+                    .writeBytes(subscribedPattern.bytes())
                     .writeBytes(LINE_END);
         }
-        out.writeBytes(channelHeader).writeBytes(payload).writeBytes(LINE_END);
+        out.writeBytes(encodedChannelAndPayloadLength).writeBytes(payload).writeBytes(LINE_END);
     }
 }

@@ -16,9 +16,9 @@ public final class Notifications {
     }
 
     /// Sets the classes of events that are published.
-    public void setEnabledClasses(EventClasses chosen) {
-        enabledClasses = chosen;
-        isEnabled = chosen.has(EventClass.KEYSPACE) || chosen.has(EventClass.KEYEVENT);
+    public void setEnabledClasses(EventClasses classes) {
+        enabledClasses = classes;
+        isEnabled = classes.has(EventClass.KEYSPACE) || classes.has(EventClass.KEYEVENT);
     }
 
     /// Whether any event may be published.
@@ -31,23 +31,23 @@ public final class Notifications {
     /// key on.
     public long patternMatchingCost(Call call) {
         var command = call.command();
-        if (channels.patternCount() == 0 && channels.keyspaceEventSubscriptions() == 0) {
+        if (channels.patternCount() == 0 && channels.keyspaceEventSubscriptionCount() == 0) {
             return 0;
         }
         if (command.originalName().equals("publish")) {
-            return channels.patternMatchingCost(call.at(1)) + channels.queueWaitCost(call.argumentBytesFrom(1));
+            return channels.patternMatchingCost(call.at(1)) + channels.deliveryQueueWaitCost(call.argumentBytesFrom(1));
         }
-        long steps = 0;
+        long cost = 0;
         if (isEnabled && command.hasKeys() && (command.isWrite || shouldPublish(Event.KEYMISS))) {
-            steps = channels.queueWaitCost(0);
-            var keys = call.keyPositions();
-            command.findKeys(call, keys);
-            steps += Math.max(0, keys.count() - 1L) * channels.keyspaceEventSubscriptions();
-            for (int i = 0; i < keys.count(); i++) {
-                steps += channels.patternMatchingCost(call.at(keys.positionOf(i)));
+            cost = channels.deliveryQueueWaitCost(0);
+            var keyPositions = call.keyPositions();
+            command.findKeys(call, keyPositions);
+            cost += Math.max(0, keyPositions.count() - 1L) * channels.keyspaceEventSubscriptionCount();
+            for (int i = 0; i < keyPositions.count(); i++) {
+                cost += channels.patternMatchingCost(call.at(keyPositions.positionOf(i)));
             }
         }
-        return steps;
+        return cost;
     }
 
     /// Whether so many events wait to be compared with patterns that expiry, eviction and blocking commands must
@@ -62,8 +62,8 @@ public final class Notifications {
     }
 
     /// Whether events are published on this kind of channel, such as keyspace or keyevent.
-    boolean isClassEnabled(EventClass channel) {
-        return enabledClasses.has(channel);
+    boolean isClassEnabled(EventClass eventClass) {
+        return enabledClasses.has(eventClass);
     }
 
     Channels channels() {

@@ -38,27 +38,28 @@ public final class Notifier {
 
     /// Publishes a keyspace event, if its kind is enabled.
     ///
-    /// @param isWorkAnnounced whether the command has announced [the work][Notifications#patternMatchingCost], and
-    ///     so has left the event loop if there are many patterns
-    public void publishEvent(int database, Slice key, Event event, boolean isWorkAnnounced) {
+    /// @param isMatchingCostDeclared whether the command has announced [the
+    ///     work][Notifications#patternMatchingCost], and so has left the event loop if there are many patterns
+    public void publishEvent(int database, Slice key, Event event, boolean isMatchingCostDeclared) {
         if (!notifications.shouldPublish(event) || key.length() > KEY_BYTES_MAX) {
             return;
         }
-        var word = Objects.requireNonNull(EVENT_NAMES.get(event));
+        var eventName = Objects.requireNonNull(EVENT_NAMES.get(event));
         if (notifications.isClassEnabled(EventClass.KEYSPACE)) {
-            publish("__keyspace@", database, key, word, isWorkAnnounced);
+            publish("__keyspace@", database, key, eventName, isMatchingCostDeclared);
         }
         if (notifications.isClassEnabled(EventClass.KEYEVENT)) {
-            publish("__keyevent@", database, word, key, isWorkAnnounced);
+            publish("__keyevent@", database, eventName, key, isMatchingCostDeclared);
         }
     }
 
-    private void publish(String prefix, int database, Slice suffix, Slice message, boolean isWorkAnnounced) {
+    private void publish(
+            String channelPrefix, int database, Slice channelSuffix, Slice message, boolean isMatchingCostDeclared) {
         channelNameBuffer.truncate(0);
-        channelNameBuffer.rawBytes((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
-        channelNameBuffer.raw(suffix.address(), suffix.length());
+        channelNameBuffer.rawBytes((channelPrefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
+        channelNameBuffer.raw(channelSuffix.address(), channelSuffix.length());
         channelName.point(channelNameBuffer.address(), channelNameBuffer.size());
-        if (isWorkAnnounced) {
+        if (isMatchingCostDeclared) {
             notifications.channels().publish(channelName, message);
         } else {
             notifications.channels().publishWithoutWaiting(channelName, message);

@@ -15,14 +15,14 @@ final class Prefix {
     private static final int BYTEWISE_COMPARE_LENGTH_MAX = 64;
 
     private final byte[] bytes;
-    private final Set<Session> sessions = new ShrinkingSet<>(ConcurrentHashMap::newKeySet);
+    private final Set<Session> trackingSessions = new ShrinkingSet<>(ConcurrentHashMap::newKeySet);
 
     Prefix(byte[] bytes) {
         this.bytes = bytes;
     }
 
-    Set<Session> sessions() {
-        return sessions;
+    Set<Session> trackingSessions() {
+        return trackingSessions;
     }
 
     /// Must not be changed.
@@ -34,22 +34,22 @@ final class Prefix {
     ///
     /// @param knownEqualBytes the number of leading bytes that are already known to be equal
     int commonPrefixLength(Slice key, int knownEqualBytes) {
-        int most = Math.min(key.length(), bytes.length);
-        if (most - knownEqualBytes > BYTEWISE_COMPARE_LENGTH_MAX) {
-            long at = MemorySegment.mismatch(
-                    Memory.segment(key.address(), most),
+        int comparableLength = Math.min(key.length(), bytes.length);
+        if (comparableLength - knownEqualBytes > BYTEWISE_COMPARE_LENGTH_MAX) {
+            long mismatchOffset = MemorySegment.mismatch(
+                    Memory.segment(key.address(), comparableLength),
                     knownEqualBytes,
-                    most,
+                    comparableLength,
                     MemorySegment.ofArray(bytes),
                     knownEqualBytes,
-                    most);
-            return at < 0 ? most : knownEqualBytes + (int) at;
+                    comparableLength);
+            return mismatchOffset < 0 ? comparableLength : knownEqualBytes + (int) mismatchOffset;
         }
-        int same = knownEqualBytes;
-        while (same < most && key.at(same) == bytes[same]) {
-            same++;
+        int equalByteCount = knownEqualBytes;
+        while (equalByteCount < comparableLength && key.at(equalByteCount) == bytes[equalByteCount]) {
+            equalByteCount++;
         }
-        return same;
+        return equalByteCount;
     }
 
     boolean isPrefixOf(byte[] key) {

@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 final class Prefixes {
     static final Prefixes NONE = new Prefixes(List.of(), new int[0]);
 
-    private static final Comparator<Prefix> ORDER = Comparator.comparing(Prefix::bytes, Arrays::compareUnsigned);
+    private static final Comparator<Prefix> BYTEWISE_ORDER =
+            Comparator.comparing(Prefix::bytes, Arrays::compareUnsigned);
 
     private final List<Prefix> sortedPrefixes;
 
@@ -24,62 +25,71 @@ final class Prefixes {
     private final int[] bytesSharedWithPrevious;
 
     /// For each prefix, the index of the next one with a smaller value in [#bytesSharedWithPrevious].
-    private final int[] nextBranchIndex;
+    private final int[] nextIndexWithShorterOverlap;
 
     private Prefixes(List<Prefix> sortedPrefixes, int[] bytesSharedWithPrevious) {
         this.sortedPrefixes = sortedPrefixes;
         this.bytesSharedWithPrevious = bytesSharedWithPrevious;
-        nextBranchIndex = new int[bytesSharedWithPrevious.length];
+        nextIndexWithShorterOverlap = new int[bytesSharedWithPrevious.length];
         for (int i = bytesSharedWithPrevious.length - 1; i >= 0; i--) {
-            nextBranchIndex[i] = findBranchIndex(i + 1, bytesSharedWithPrevious[i]);
+            nextIndexWithShorterOverlap[i] = findIndexSharingFewerBytes(i + 1, bytesSharedWithPrevious[i]);
         }
     }
 
-    /// The first index from `start` on whose prefix shares fewer bytes than `count` with the one before.
-    private int findBranchIndex(int start, int count) {
-        int at = start;
-        while (at < bytesSharedWithPrevious.length && bytesSharedWithPrevious[at] >= count) {
-            at = nextBranchIndex[at];
+    /// The first index from `startIndex` on whose prefix shares fewer bytes than `sharedByteCount` with the one
+    /// before.
+    private int findIndexSharingFewerBytes(int startIndex, int sharedByteCount) {
+        int index = startIndex;
+        while (index < bytesSharedWithPrevious.length && bytesSharedWithPrevious[index] >= sharedByteCount) {
+            index = nextIndexWithShorterOverlap[index];
         }
-        return at;
+        return index;
     }
 
     /// Adds a session to a prefix, and returns the prefixes with that one. Compares only a few of them, because
     /// they may be long.
     Prefixes withSessionAdded(byte[] bytes, Session session) {
         var added = new Prefix(bytes);
-        int found = Collections.binarySearch(sortedPrefixes, added, ORDER);
-        (found < 0 ? added : sortedPrefixes.get(found)).sessions().add(session);
-        if (found >= 0) {
+        int searchResult = Collections.binarySearch(sortedPrefixes, added, BYTEWISE_ORDER);
+        (searchResult < 0 ? added : sortedPrefixes.get(searchResult))
+                .trackingSessions()
+                .add(session);
+        if (searchResult >= 0) {
             return this;
         }
-        int at = -found - 1;
-        var next = new ArrayList<>(sortedPrefixes);
-        next.add(at, added);
-        var nextShared = Arrays.copyOf(bytesSharedWithPrevious, next.size());
-        System.arraycopy(bytesSharedWithPrevious, at, nextShared, at + 1, bytesSharedWithPrevious.length - at);
-        for (int i = Math.max(at, 1); i <= at + 1 && i < next.size(); i++) {
-            nextShared[i] = Arrays.mismatch(next.get(i - 1).bytes(), next.get(i).bytes());
+        int insertionIndex = -searchResult - 1;
+        var newPrefixes = new ArrayList<>(sortedPrefixes);
+        newPrefixes.add(insertionIndex, added);
+        var newSharedByteCounts = Arrays.copyOf(bytesSharedWithPrevious, newPrefixes.size());
+        System.arraycopy(
+                bytesSharedWithPrevious,
+                insertionIndex,
+                newSharedByteCounts,
+                insertionIndex + 1,
+                bytesSharedWithPrevious.length - insertionIndex);
+        for (int i = Math.max(insertionIndex, 1); i <= insertionIndex + 1 && i < newPrefixes.size(); i++) {
+            newSharedByteCounts[i] = Arrays.mismatch(
+                    newPrefixes.get(i - 1).bytes(), newPrefixes.get(i).bytes());
         }
-        return new Prefixes(next, nextShared);
+        return new Prefixes(newPrefixes, newSharedByteCounts);
     }
 
     /// Removes a session from all prefixes, and returns those that still have one. Compares none of them.
     Prefixes withSessionRemoved(Session session) {
-        var next = new ArrayList<Prefix>();
-        var nextShared = new int[bytesSharedWithPrevious.length];
-        int sharedWithLast = 0;
+        var newPrefixes = new ArrayList<Prefix>();
+        var newSharedByteCounts = new int[bytesSharedWithPrevious.length];
+        int bytesSharedWithLastKept = 0;
         for (int i = 0; i < bytesSharedWithPrevious.length; i++) {
             var prefix = sortedPrefixes.get(i);
-            prefix.sessions().remove(session);
-            sharedWithLast = Math.min(sharedWithLast, bytesSharedWithPrevious[i]);
-            if (!prefix.sessions().isEmpty()) {
-                nextShared[next.size()] = sharedWithLast;
-                next.add(prefix);
-                sharedWithLast = Integer.MAX_VALUE;
+            prefix.trackingSessions().remove(session);
+            bytesSharedWithLastKept = Math.min(bytesSharedWithLastKept, bytesSharedWithPrevious[i]);
+            if (!prefix.trackingSessions().isEmpty()) {
+                newSharedByteCounts[newPrefixes.size()] = bytesSharedWithLastKept;
+                newPrefixes.add(prefix);
+                bytesSharedWithLastKept = Integer.MAX_VALUE;
             }
         }
-        return new Prefixes(next, Arrays.copyOf(nextShared, next.size()));
+        return new Prefixes(newPrefixes, Arrays.copyOf(newSharedByteCounts, newPrefixes.size()));
     }
 
     List<Prefix> all() {
@@ -90,19 +100,19 @@ final class Prefixes {
     ///
     /// @return the number of matching prefixes
     int forEachMatching(Slice key, Consumer<Prefix> action) {
-        int found = 0;
-        int same = 0;
+        int matchCount = 0;
+        int matchedKeyBytes = 0;
         // A skipped prefix differs from the key at the same byte as the one before.
         for (int i = 0;
-                i < bytesSharedWithPrevious.length && bytesSharedWithPrevious[i] == same;
-                i = findBranchIndex(i + 1, same + 1)) {
+                i < bytesSharedWithPrevious.length && bytesSharedWithPrevious[i] == matchedKeyBytes;
+                i = findIndexSharingFewerBytes(i + 1, matchedKeyBytes + 1)) {
             var prefix = sortedPrefixes.get(i);
-            same = prefix.commonPrefixLength(key, same);
-            if (same == prefix.bytes().length) {
+            matchedKeyBytes = prefix.commonPrefixLength(key, matchedKeyBytes);
+            if (matchedKeyBytes == prefix.bytes().length) {
                 action.accept(prefix);
-                found++;
+                matchCount++;
             }
         }
-        return found;
+        return matchCount;
     }
 }

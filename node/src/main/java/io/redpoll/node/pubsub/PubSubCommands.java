@@ -25,11 +25,11 @@ import io.redpoll.platform.process.HeapBudget;
 /// The commands of pub/sub: SUBSCRIBE, PUBLISH and similar ones.
 public final class PubSubCommands implements Family {
     private final Channels channels;
-    private final Broadcast broadcast;
+    private final Broadcast otherNodeRelay;
 
-    public PubSubCommands(Channels channels, Broadcast broadcast) {
+    public PubSubCommands(Channels channels, Broadcast otherNodeRelay) {
         this.channels = channels;
-        this.broadcast = broadcast;
+        this.otherNodeRelay = otherNodeRelay;
     }
 
     @Override
@@ -37,21 +37,21 @@ public final class PubSubCommands implements Family {
         return Group.PUBSUB;
     }
 
-    private static Declaration subscriptionCommand(String syntax) {
+    private static Declaration declareSubscriptionCommand(String syntax) {
         return runs(syntax, PUBSUB, NOSCRIPT, LOADING, STALE);
     }
 
-    final Command subscribe = subscriptionCommand("subscribe channel [channel ...]")
+    final Command subscribe = declareSubscriptionCommand("subscribe channel [channel ...]")
             .does("Subscribes to channels.")
             .since("2.0.0", "O(N) where N is the number of channels")
             .by(call -> subscribe(call, Kind.CHANNEL));
 
-    final Command psubscribe = subscriptionCommand("psubscribe pattern [pattern ...]")
+    final Command psubscribe = declareSubscriptionCommand("psubscribe pattern [pattern ...]")
             .does("Subscribes to all channels that match patterns.")
             .since("2.0.0", "O(N) where N is the number of patterns")
             .by(call -> subscribe(call, Kind.PATTERN));
 
-    final Command ssubscribe = subscriptionCommand("ssubscribe shardchannel:key [shardchannel:key ...]")
+    final Command ssubscribe = declareSubscriptionCommand("ssubscribe shardchannel:key [shardchannel:key ...]")
             .does("Subscribes to sharded channels.")
             .since("7.0.0", "O(N) where N is the number of channels")
             .keyAccess(KeyAccess.NAMES)
@@ -72,10 +72,10 @@ public final class PubSubCommands implements Family {
         }
     }
 
-    private static void replyWithConfirmation(Call call, Kind kind, String word, Name name) {
+    private static void replyWithConfirmation(Call call, Kind kind, String replyType, Name name) {
         var reply = call.reply();
         reply.push(3);
-        reply.bulk(word);
+        reply.bulk(replyType);
         reply.bulk(name.bytes());
         reply.integer(subscriptionCount(call.session(), kind));
     }
@@ -87,17 +87,17 @@ public final class PubSubCommands implements Family {
                         + session.subscriptions().patternCount();
     }
 
-    final Command unsubscribe = subscriptionCommand("unsubscribe [channel [channel ...]]")
+    final Command unsubscribe = declareSubscriptionCommand("unsubscribe [channel [channel ...]]")
             .does("Unsubscribes from channels; without arguments, from all.")
             .since("2.0.0", "O(N) where N is the number of channels")
             .by(call -> unsubscribe(call, Kind.CHANNEL));
 
-    final Command punsubscribe = subscriptionCommand("punsubscribe [pattern [pattern ...]]")
+    final Command punsubscribe = declareSubscriptionCommand("punsubscribe [pattern [pattern ...]]")
             .does("Unsubscribes from patterns; without arguments, from all.")
             .since("2.0.0", "O(N) where N is the number of patterns")
             .by(call -> unsubscribe(call, Kind.PATTERN));
 
-    final Command sunsubscribe = subscriptionCommand("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
+    final Command sunsubscribe = declareSubscriptionCommand("sunsubscribe [shardchannel:key [shardchannel:key ...]]")
             .does("Unsubscribes from sharded channels; without arguments, from all.")
             .since("7.0.0", "O(N) where N is the number of channels")
             .keyAccess(KeyAccess.NAMES)
@@ -112,11 +112,11 @@ public final class PubSubCommands implements Family {
             }
             return;
         }
-        var all = channels.subscriptions(call.session(), kind);
-        for (var name : all) {
+        var subscribedNames = channels.subscriptions(call.session(), kind);
+        for (var name : subscribedNames) {
             unsubscribe(call, kind, name);
         }
-        if (all.isEmpty()) {
+        if (subscribedNames.isEmpty()) {
             call.reply().push(3);
             call.reply().bulk(kind.unsubscribeReplyType);
             call.reply().nil();
@@ -136,11 +136,12 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
-        call.expectWork(channels.patternMatchingCost(call.at(1)) + channels.queueWaitCost(call.argumentBytesFrom(1)));
+        call.expectWork(
+                channels.patternMatchingCost(call.at(1)) + channels.deliveryQueueWaitCost(call.argumentBytesFrom(1)));
         reserveHeapForMessageCopies(call);
-        int receivers = channels.publish(call.at(1), call.at(2));
-        broadcast.sendToCluster(call.at(1), call.at(2));
-        call.reply().integer(receivers);
+        int receiverCount = channels.publish(call.at(1), call.at(2));
+        otherNodeRelay.sendToCluster(call.at(1), call.at(2));
+        call.reply().integer(receiverCount);
     }
 
     /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
@@ -162,11 +163,11 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void spublish(Call call) {
-        call.expectWork(channels.queueWaitCost(call.argumentBytesFrom(1)));
+        call.expectWork(channels.deliveryQueueWaitCost(call.argumentBytesFrom(1)));
         reserveHeapForMessageCopies(call);
-        int receivers = channels.publishInShard(call.at(1), call.at(2));
-        broadcast.sendToShard(call.at(1), call.at(2));
-        call.reply().integer(receivers);
+        int receiverCount = channels.publishInShard(call.at(1), call.at(2));
+        otherNodeRelay.sendToShard(call.at(1), call.at(2));
+        call.reply().integer(receiverCount);
     }
 
     final Command pubsub = declareContainer("pubsub")

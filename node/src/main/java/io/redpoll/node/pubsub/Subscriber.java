@@ -17,16 +17,16 @@ import java.util.function.LongSupplier;
 /// there, because a RESP2 client would take it for the reply to its next command.
 final class Subscriber {
     private final Session session;
-    private final LongSupplier unsentBytesMax;
-    private final Map<Kind, Set<Name>> subscriptions = new EnumMap<>(Kind.class);
+    private final LongSupplier backlogBytesMax;
+    private final Map<Kind, Set<Name>> subscriptionsByKind = new EnumMap<>(Kind.class);
     private final AtomicBoolean isSubscriptionCheckPending = new AtomicBoolean();
 
-    /// @param unsentBytesMax a client with more unread output is disconnected
-    Subscriber(Session session, LongSupplier unsentBytesMax) {
+    /// @param backlogBytesMax a client with more unread output is disconnected
+    Subscriber(Session session, LongSupplier backlogBytesMax) {
         this.session = session;
-        this.unsentBytesMax = unsentBytesMax;
+        this.backlogBytesMax = backlogBytesMax;
         for (var kind : Kind.values()) {
-            subscriptions.put(kind, new ShrinkingSet<>(LinkedHashSet::new));
+            subscriptionsByKind.put(kind, new ShrinkingSet<>(LinkedHashSet::new));
         }
     }
 
@@ -36,7 +36,7 @@ final class Subscriber {
 
     /// The session's subscriptions of one kind. Only the session's event loop may change them.
     Set<Name> subscriptionsOf(Kind kind) {
-        return subscriptions.getOrDefault(kind, Set.of());
+        return subscriptionsByKind.getOrDefault(kind, Set.of());
     }
 
     /// Updates the session's number of subscriptions.
@@ -61,12 +61,12 @@ final class Subscriber {
 
     /// Safe for any thread.
     ///
-    /// @param subscribed the channel or pattern of the subscription
-    void deliver(Message message, Kind kind, Name subscribed) {
-        session.mailbox().put(new Delivery(this, message, kind, subscribed), unsentBytesMax.getAsLong());
+    /// @param subscribedName the channel or pattern of the subscription
+    void deliver(Message message, Kind kind, Name subscribedName) {
+        session.mailbox().put(new Delivery(this, message, kind, subscribedName), backlogBytesMax.getAsLong());
     }
 
-    private record Delivery(Subscriber subscriber, Message message, Kind kind, Name subscribed)
+    private record Delivery(Subscriber subscriber, Message message, Kind kind, Name subscribedName)
             implements Mailbox.PushMessage {
         private static final int BULK_FRAMING_BYTES_MAX = "$2147483647\r\n\r\n".length();
 
@@ -78,7 +78,7 @@ final class Subscriber {
         /// A pattern may outlive its subscription here.
         @Override
         public int ownHeapBytes() {
-            return kind == Kind.PATTERN ? subscribed.bytes().length : 0;
+            return kind == Kind.PATTERN ? subscribedName.bytes().length : 0;
         }
 
         @Override
@@ -87,9 +87,9 @@ final class Subscriber {
         }
 
         @Override
-        public void writeTo(ByteBuf out, Session to) {
-            if (subscriber.subscriptionsOf(kind).contains(subscribed)) {
-                message.writeTo(out, to.reply().protocol(), kind, subscribed);
+        public void writeTo(ByteBuf out, Session recipient) {
+            if (subscriber.subscriptionsOf(kind).contains(subscribedName)) {
+                message.writeTo(out, recipient.reply().protocol(), kind, subscribedName);
             }
         }
     }

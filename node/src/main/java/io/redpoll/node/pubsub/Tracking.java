@@ -21,7 +21,7 @@ public final class Tracking {
     private static final int INLINE_EVICTIONS_MAX = 1000;
 
     /// The table counts towards `maxmemory`, and may take an eighth of it.
-    private static final int MEMORY_SHARE_DIVISOR = 8;
+    private static final int MEMORY_LIMIT_TO_TABLE_RATIO = 8;
 
     /// So much of the table stays even near the memory ceiling.
     private static final int TABLE_BUDGET_BYTES_MIN = 1 << 20;
@@ -33,21 +33,21 @@ public final class Tracking {
     private static final int PREFIX_HEAP_BYTES = 500;
 
     private final Sessions sessions;
-    private final LongSupplier keysMax;
-    private final LongSupplier maxmemory;
+    private final LongSupplier trackedKeysMax;
+    private final LongSupplier maxmemoryBytes;
     private final TrackingTable table;
-    private final AtomicBoolean isShrinking = new AtomicBoolean();
+    private final AtomicBoolean isEvictingInBackground = new AtomicBoolean();
     private final Set<Session> trackingSessions = ConcurrentHashMap.newKeySet();
     private final Set<Session> sessionsWithDisconnectHook = ConcurrentHashMap.newKeySet();
     private volatile boolean hasTrackingClients;
-    private volatile Prefixes prefixes = Prefixes.NONE;
+    private volatile Prefixes broadcastPrefixes = Prefixes.NONE;
 
-    /// @param keysMax `tracking-table-max-keys`; 0 for no limit
-    /// @param maxmemory in bytes; 0 for no limit
-    public Tracking(Sessions sessions, Slab slab, LongSupplier keysMax, LongSupplier maxmemory) {
-        this.maxmemory = maxmemory;
+    /// @param trackedKeysMax `tracking-table-max-keys`; 0 for no limit
+    /// @param maxmemoryBytes in bytes; 0 for no limit
+    public Tracking(Sessions sessions, Slab slab, LongSupplier trackedKeysMax, LongSupplier maxmemoryBytes) {
+        this.maxmemoryBytes = maxmemoryBytes;
         this.sessions = sessions;
-        this.keysMax = keysMax;
+        this.trackedKeysMax = trackedKeysMax;
         this.table = new TrackingTable(slab, id -> sessions.find(id) != null);
     }
 
@@ -60,11 +60,12 @@ public final class Tracking {
     ///
     /// @throws CommandException if the clients use too much memory and this client uses the most, or if there are
     ///     too many prefixes
-    synchronized void enableFor(Session session, KeyTracking mode) {
-        if (prefixCount() + mode.keyPrefixes().size() > PREFIXES_MAX) {
+    synchronized void enableFor(Session session, KeyTracking trackingMode) {
+        if (prefixCount() + trackingMode.keyPrefixes().size() > PREFIXES_MAX) {
             throw tooManyPrefixesError();
         }
-        session.chargeHeap(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
+        session.chargeHeap(
+                heapBytes(trackingMode) - heapBytes(session.subscriptions().tracking()));
         if (sessionsWithDisconnectHook.add(session)) {
             session.addDisconnectTask(this, () -> {
                 disableFor(session);
@@ -72,9 +73,9 @@ public final class Tracking {
             });
         }
         trackingSessions.add(session);
-        session.subscriptions().setTracking(mode);
-        for (var prefix : mode.keyPrefixes()) {
-            prefixes = prefixes.withSessionAdded(prefix, session);
+        session.subscriptions().setTracking(trackingMode);
+        for (var prefix : trackingMode.keyPrefixes()) {
+            broadcastPrefixes = broadcastPrefixes.withSessionAdded(prefix, session);
         }
         hasTrackingClients = true;
     }
@@ -83,10 +84,10 @@ public final class Tracking {
         return CommandException.error("a client can have at most " + PREFIXES_MAX + " prefixes");
     }
 
-    private static long heapBytes(@Nullable KeyTracking mode) {
-        return mode == null
+    private static long heapBytes(@Nullable KeyTracking trackingMode) {
+        return trackingMode == null
                 ? 0
-                : mode.keyPrefixes().stream()
+                : trackingMode.keyPrefixes().stream()
                         .mapToLong(prefix -> PREFIX_HEAP_BYTES + 2L * prefix.length)
                         .sum();
     }
@@ -99,15 +100,15 @@ public final class Tracking {
         if (!trackingSessions.remove(session)) {
             return;
         }
-        prefixes = prefixes.withSessionRemoved(session);
+        broadcastPrefixes = broadcastPrefixes.withSessionRemoved(session);
         if (trackingSessions.isEmpty()) {
             hasTrackingClients = false;
             clearTable();
         }
     }
 
-    Prefixes prefixes() {
-        return prefixes;
+    Prefixes broadcastPrefixes() {
+        return broadcastPrefixes;
     }
 
     Set<Session> trackingSessions() {
@@ -124,19 +125,19 @@ public final class Tracking {
 
     void clearTable() {
         boolean isSmall = table.keyCount() <= INLINE_EVICTIONS_MAX;
-        var freeing = table.clear();
+        var freeMemoryTask = table.clearAndReturnFreeTask();
         if (isSmall) {
-            freeing.run(); // clients could start threads faster than these end
+            freeMemoryTask.run(); // clients could start threads faster than these end
         } else {
-            Thread.startVirtualThread(freeing);
+            Thread.startVirtualThread(freeMemoryTask);
         }
     }
 
     /// Whether the table has too many keys, or takes too much memory.
     boolean isTableOverLimit() {
-        long max = keysMax.getAsLong();
-        long bytesMax = maxmemory.getAsLong() / MEMORY_SHARE_DIVISOR;
-        return (max > 0 && table.keyCount() > max)
+        long keyCountMax = trackedKeysMax.getAsLong();
+        long bytesMax = maxmemoryBytes.getAsLong() / MEMORY_LIMIT_TO_TABLE_RATIO;
+        return (keyCountMax > 0 && table.keyCount() > keyCountMax)
                 || (bytesMax > 0 && table.memoryBytes() > bytesMax)
                 || isTableOverMemoryBudget();
     }
@@ -146,7 +147,7 @@ public final class Tracking {
         var ceiling = MemoryCeiling.PROCESS;
         return ceiling.bytes() > 0
                 && table.memoryBytes() > TABLE_BUDGET_BYTES_MIN
-                && (table.memoryBytes() > ceiling.bytes() / MEMORY_SHARE_DIVISOR
+                && (table.memoryBytes() > ceiling.bytes() / MEMORY_LIMIT_TO_TABLE_RATIO
                         || ceiling.isNearCeiling()
                         || ceiling.availableBytes() == 0);
     }
@@ -159,19 +160,19 @@ public final class Tracking {
     /// Evicts keys after `tracking-table-max-keys` was lowered. If there are many to evict, a background thread does
     /// the rest.
     public void evictToLimit() {
-        new Invalidator(this).evictIfOverfull(INLINE_EVICTIONS_MAX);
-        if (isTableOverLimit() && isShrinking.compareAndSet(false, true)) {
+        new Invalidator(this).evictTrackedKeysIfOverLimit(INLINE_EVICTIONS_MAX);
+        if (isTableOverLimit() && isEvictingInBackground.compareAndSet(false, true)) {
             Thread.startVirtualThread(() -> {
                 try {
-                    new Invalidator(this).evictIfOverfull(Integer.MAX_VALUE);
+                    new Invalidator(this).evictTrackedKeysIfOverLimit(Integer.MAX_VALUE);
                 } finally {
-                    isShrinking.set(false);
+                    isEvictingInBackground.set(false);
                 }
             });
         }
     }
 
-    public long keyCount() {
+    public long trackedKeyCount() {
         return table.keyCount();
     }
 
@@ -181,6 +182,6 @@ public final class Tracking {
     }
 
     public int prefixCount() {
-        return prefixes.all().size();
+        return broadcastPrefixes.all().size();
     }
 }

@@ -50,17 +50,18 @@ public final class TrackingCommands implements Family {
     /// Replies with OK. With BCAST, the client keeps the prefixes of earlier calls.
     void clientTracking(Call call) {
         call.requireArgumentsFitHeap(3);
-        var wanted = new TrackingOptions();
+        var trackingOptions = new TrackingOptions();
         var options = call.optionsFrom(3);
         while (options.next()) {
-            wanted.parseOption(options, sessions);
+            trackingOptions.parseOption(options, sessions);
         }
         if (call.at(2).is("OFF")) {
             tracking.disableFor(call.session());
         } else if (call.at(2).is("ON")) {
             tracking.enableFor(
                     call.session(),
-                    wanted.toTrackingMode(call.session().subscriptions().tracking()));
+                    trackingOptions.toTrackingMode(
+                            call.session().subscriptions().tracking()));
         } else {
             throw SYNTAX;
         }
@@ -74,22 +75,22 @@ public final class TrackingCommands implements Family {
 
     /// Replies with OK.
     void clientCaching(Call call) {
-        var mode = call.session().subscriptions().tracking();
-        if (mode == null) {
+        var trackingMode = call.session().subscriptions().tracking();
+        if (trackingMode == null) {
             throw error(
                     "CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode"
                             + " enabled");
         }
         if (call.at(2).is("YES")) {
-            if (!mode.isOptIn()) {
+            if (!trackingMode.isOptIn()) {
                 throw error("CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.");
             }
         } else if (!call.at(2).is("NO")) {
             throw SYNTAX;
-        } else if (!mode.isOptOut()) {
+        } else if (!trackingMode.isOptOut()) {
             throw error("CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.");
         }
-        mode.setCachingFlag(true);
+        trackingMode.setCachingFlag(true);
         call.reply().ok();
     }
 
@@ -104,8 +105,8 @@ public final class TrackingCommands implements Family {
         call.reply().integer(redirectIdOf(call.session().subscriptions().tracking()));
     }
 
-    private static long redirectIdOf(@Nullable KeyTracking mode) {
-        return mode == null ? -1 : mode.redirectClientId();
+    private static long redirectIdOf(@Nullable KeyTracking trackingMode) {
+        return trackingMode == null ? -1 : trackingMode.redirectClientId();
     }
 
     final Command clientTrackinginfo = runs("client|trackinginfo", NOSCRIPT, LOADING, STALE)
@@ -115,42 +116,42 @@ public final class TrackingCommands implements Family {
 
     /// Replies with a map: flags, redirect as for [#clientGetredir(Call)], and prefixes.
     void clientTrackinginfo(Call call) {
-        var mode = call.session().subscriptions().tracking();
+        var trackingMode = call.session().subscriptions().tracking();
         var reply = call.reply();
         reply.map(3);
         reply.bulk("flags");
-        var flags = flagNamesOf(mode);
+        var flags = flagNamesOf(trackingMode);
         reply.set(flags.size());
         flags.forEach(reply::bulk);
         reply.bulk("redirect");
-        reply.integer(redirectIdOf(mode));
+        reply.integer(redirectIdOf(trackingMode));
         reply.bulk("prefixes");
-        var prefixes = mode == null ? List.<byte[]>of() : mode.keyPrefixes();
+        var prefixes = trackingMode == null ? List.<byte[]>of() : trackingMode.keyPrefixes();
         reply.array(prefixes.size());
         prefixes.forEach(reply::bulk);
     }
 
-    private static List<String> flagNamesOf(@Nullable KeyTracking mode) {
-        if (mode == null) {
+    private static List<String> flagNamesOf(@Nullable KeyTracking trackingMode) {
+        if (trackingMode == null) {
             return List.of("off");
         }
         var flags = new ArrayList<>(List.of("on"));
-        if (mode.isBroadcastMode()) {
+        if (trackingMode.isBroadcastMode()) {
             flags.add("bcast");
         }
-        if (mode.isOptIn()) {
+        if (trackingMode.isOptIn()) {
             flags.add("optin");
         }
-        if (mode.isOptOut()) {
+        if (trackingMode.isOptOut()) {
             flags.add("optout");
         }
-        if (mode.hasCachingFlag()) {
-            flags.add(mode.isOptIn() ? "caching-yes" : "caching-no");
+        if (trackingMode.hasCachingFlag()) {
+            flags.add(trackingMode.isOptIn() ? "caching-yes" : "caching-no");
         }
-        if (mode.skipsOwnWrites()) {
+        if (trackingMode.skipsOwnWrites()) {
             flags.add("noloop");
         }
-        if (mode.isRedirectBroken()) {
+        if (trackingMode.isRedirectBroken()) {
             flags.add("broken_redirect");
         }
         return List.copyOf(flags);
@@ -162,7 +163,7 @@ public final class TrackingCommands implements Family {
         private static final byte[] EMPTY_PREFIX = {};
 
         private final List<byte[]> prefixes = new ArrayList<>();
-        private long redirectId;
+        private long redirectClientId;
         private boolean isBroadcast;
         private boolean isOptIn;
         private boolean isOptOut;
@@ -171,11 +172,11 @@ public final class TrackingCommands implements Family {
         /// As in Redis, options are parsed and checked before ON or OFF (networking.c, clientCommand).
         void parseOption(Options options, Sessions sessions) {
             if (options.is("REDIRECT") && options.hasArgumentsLeft(1)) {
-                if (redirectId != 0) {
+                if (redirectClientId != 0) {
                     throw error("A client can only redirect to a single other client");
                 }
-                redirectId = options.nextLong();
-                if (sessions.find(redirectId) == null) {
+                redirectClientId = options.nextLong();
+                if (sessions.find(redirectClientId) == null) {
                     throw error("The client ID you want redirect to does not exist");
                 }
             } else if (options.is("BCAST")) {
@@ -216,27 +217,27 @@ public final class TrackingCommands implements Family {
                 throw error("You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then"
                         + " re-enabling it with a different mode.");
             }
-            var all = isBroadcast ? mergePrefixes(previousMode) : List.<byte[]>of();
-            return new KeyTracking(isBroadcast, isOptIn, isOptOut, isNoLoop, redirectId, all);
+            var mergedPrefixes = isBroadcast ? mergePrefixes(previousMode) : List.<byte[]>of();
+            return new KeyTracking(isBroadcast, isOptIn, isOptOut, isNoLoop, redirectClientId, mergedPrefixes);
         }
 
         private List<byte[]> mergePrefixes(@Nullable KeyTracking previousMode) {
-            var known = previousMode == null ? List.<byte[]>of() : previousMode.keyPrefixes();
-            var all = new TreeSet<byte[]>(Arrays::compareUnsigned);
-            all.addAll(known);
+            var existingPrefixes = previousMode == null ? List.<byte[]>of() : previousMode.keyPrefixes();
+            var mergedPrefixes = new TreeSet<byte[]>(Arrays::compareUnsigned);
+            mergedPrefixes.addAll(existingPrefixes);
             for (var prefix : prefixes) {
-                requireNoOverlap(prefix, all, "an existing");
+                requireNoOverlap(prefix, mergedPrefixes, "an existing");
             }
-            var given = new TreeSet<byte[]>(Arrays::compareUnsigned);
+            var checkedNewPrefixes = new TreeSet<byte[]>(Arrays::compareUnsigned);
             for (var prefix : prefixes.reversed()) {
-                requireNoOverlap(prefix, given, "another provided");
-                given.add(prefix);
+                requireNoOverlap(prefix, checkedNewPrefixes, "another provided");
+                checkedNewPrefixes.add(prefix);
             }
-            all.addAll(prefixes);
+            mergedPrefixes.addAll(prefixes);
             if (prefixes.isEmpty()) {
-                all.add(EMPTY_PREFIX); // as in Redis, also if the client has other prefixes
+                mergedPrefixes.add(EMPTY_PREFIX); // as in Redis, also if the client has other prefixes
             }
-            return List.copyOf(all);
+            return List.copyOf(mergedPrefixes);
         }
 
         private static String prefixAsString(byte[] prefix) {
@@ -248,8 +249,8 @@ public final class TrackingCommands implements Family {
         /// in sort order need to be checked.
         private static void requireNoOverlap(byte[] prefix, NavigableSet<byte[]> others, String othersDescription) {
             for (var other : Arrays.asList(others.floor(EMPTY_PREFIX), others.floor(prefix), others.ceiling(prefix))) {
-                int shared = other == null ? 0 : Math.min(prefix.length, other.length);
-                if (other != null && Arrays.equals(prefix, 0, shared, other, 0, shared)) {
+                int comparableLength = other == null ? 0 : Math.min(prefix.length, other.length);
+                if (other != null && Arrays.equals(prefix, 0, comparableLength, other, 0, comparableLength)) {
                     throw error(
                             "Prefix '" + prefixAsString(prefix) + "' overlaps with " + othersDescription + " prefix '"
                                     + prefixAsString(other) + "'. Prefixes for a single client must not overlap.");

@@ -31,65 +31,66 @@ import org.jspecify.annotations.Nullable;
 ///     └────────┴─────┴────────────┴──────────┴────────────┴────┴─────────────┴──────────┘
 final class TrackingTable {
     private static final int STORED_KEY_BYTES_MAX = 512;
-    private static final int PART_COUNT = 64;
+    private static final int LOCK_STRIPE_COUNT = 64;
     private static final int BUCKETS_MIN = 16;
     private static final int HASH_OFFSET = 8;
     private static final int KEY_LENGTH_OFFSET = 16;
-    private static final int ID_COUNT_OFFSET = 20;
-    private static final int ID_CAPACITY_OFFSET = 24;
-    private static final int IDS_OFFSET = 32;
+    private static final int SESSION_COUNT_OFFSET = 20;
+    private static final int SESSION_CAPACITY_OFFSET = 24;
+    private static final int SESSION_IDS_OFFSET = 32;
 
     private final Slab slab;
-    private final LongPredicate isConnected;
-    private final Part[] parts = new Part[PART_COUNT];
+    private final LongPredicate isSessionConnected;
+    private final Part[] lockStripes = new Part[LOCK_STRIPE_COUNT];
     private final AtomicLong keyCount = new AtomicLong();
     private final AtomicLong keySessionPairCount = new AtomicLong();
     private final AtomicLong allocatedBytes = new AtomicLong();
     private final Object slabCacheLock = new Object();
     private @Nullable SlabCache slabCache;
 
-    /// @param isConnected whether the session with an id is still connected; the ids of disconnected sessions are
-    ///     removed when they are found
-    TrackingTable(Slab slab, LongPredicate isConnected) {
+    /// @param isSessionConnected whether the session with an id is still connected; the ids of disconnected
+    ///     sessions are removed when they are found
+    TrackingTable(Slab slab, LongPredicate isSessionConnected) {
         this.slab = slab;
-        this.isConnected = isConnected;
-        for (int i = 0; i < PART_COUNT; i++) {
-            parts[i] = new Part();
+        this.isSessionConnected = isSessionConnected;
+        for (int i = 0; i < LOCK_STRIPE_COUNT; i++) {
+            lockStripes[i] = new Part();
         }
     }
 
     /// Ids of sessions that were removed from the table; reused, and grown as needed.
     static final class Ids {
-        long[] ids = new long[8];
+        long[] sessionIds = new long[8];
         int count;
 
         /// The key that [#removeRandomKey] took out; null if it was so long that it was not kept.
         byte @Nullable [] evictedKey;
 
         private void copyFrom(long address, int idCount) {
-            ids = Arrays.copyOf(ids, Math.max(ids.length, idCount));
+            sessionIds = Arrays.copyOf(sessionIds, Math.max(sessionIds.length, idCount));
             count = idCount;
             for (int i = 0; i < idCount; i++) {
-                ids[i] = Memory.getLong(address + 8L * i);
+                sessionIds[i] = Memory.getLong(address + 8L * i);
             }
         }
     }
 
     /// Notes that a session may have cached the key.
     void add(Slice key, long sessionId) {
-        partOf(key).add(key, sessionId);
+        lockStripeOf(key).add(key, sessionId);
     }
 
-    /// Removes a key and puts the ids of its sessions in `into`. Returns false if no session has the key.
-    boolean remove(Slice key, Ids into) {
-        return partOf(key).remove(key, into);
+    /// Removes a key and puts the ids of its sessions in `trackingSessions`. Returns false if no session has the
+    /// key.
+    boolean remove(Slice key, Ids trackingSessions) {
+        return lockStripeOf(key).remove(key, trackingSessions);
     }
 
     /// Removes a random key; returns false if the table is empty.
-    boolean removeRandomKey(Ids into) {
-        int first = ThreadLocalRandom.current().nextInt(PART_COUNT);
-        for (int i = 0; i < PART_COUNT; i++) {
-            if (parts[(first + i) % PART_COUNT].removeRandomKey(into)) {
+    boolean removeRandomKey(Ids trackingSessions) {
+        int firstStripeIndex = ThreadLocalRandom.current().nextInt(LOCK_STRIPE_COUNT);
+        for (int i = 0; i < LOCK_STRIPE_COUNT; i++) {
+            if (lockStripes[(firstStripeIndex + i) % LOCK_STRIPE_COUNT].removeRandomKey(trackingSessions)) {
                 return true;
             }
         }
@@ -97,15 +98,15 @@ final class TrackingTable {
     }
 
     /// Removes all keys. The returned task frees their memory; it may run later, on any thread.
-    Runnable clear() {
-        var detached = new Heads[PART_COUNT];
-        for (int i = 0; i < PART_COUNT; i++) {
-            detached[i] = parts[i].detachChains();
+    Runnable clearAndReturnFreeTask() {
+        var detachedBuckets = new Heads[LOCK_STRIPE_COUNT];
+        for (int i = 0; i < LOCK_STRIPE_COUNT; i++) {
+            detachedBuckets[i] = lockStripes[i].detachAllBuckets();
         }
         return () -> {
-            for (var heads : detached) {
-                for (int head = 0; head < heads.length; head++) {
-                    freeChain(heads.get(head));
+            for (var heads : detachedBuckets) {
+                for (int bucketIndex = 0; bucketIndex < heads.length; bucketIndex++) {
+                    freeChain(heads.get(bucketIndex));
                 }
                 freeBuckets(heads);
             }
@@ -116,7 +117,7 @@ final class TrackingTable {
     /// Moves the blocks out of the regions that are being emptied. Called by the evacuation's thread.
     void defragment(Evacuation evacuation) {
         releaseCachedBlocks();
-        for (var part : parts) {
+        for (var part : lockStripes) {
             part.defragment(evacuation);
         }
     }
@@ -129,22 +130,22 @@ final class TrackingTable {
         }
     }
 
-    private long relocateIfDefragmenting(long block, long bytes, Evacuation evacuation) {
-        if (!evacuation.shouldMove(block)) {
-            return block;
+    private long relocateIfDefragmenting(long blockAddress, long bytes, Evacuation evacuation) {
+        if (!evacuation.shouldMove(blockAddress)) {
+            return blockAddress;
         }
-        long moved = allocate(bytes);
-        Memory.copy(block, moved, bytes);
-        free(block, bytes);
-        return moved;
+        long newAddress = allocate(bytes);
+        Memory.copy(blockAddress, newAddress, bytes);
+        free(blockAddress, bytes);
+        return newAddress;
     }
 
-    private void freeChain(long first) {
-        long entry = first;
-        while (entry != 0) {
-            long next = Memory.getLong(entry);
-            free(entry);
-            entry = next;
+    private void freeChain(long firstEntryAddress) {
+        long entryAddress = firstEntryAddress;
+        while (entryAddress != 0) {
+            long nextEntryAddress = Memory.getLong(entryAddress);
+            free(entryAddress);
+            entryAddress = nextEntryAddress;
         }
     }
 
@@ -157,7 +158,7 @@ final class TrackingTable {
         return keySessionPairCount.get();
     }
 
-    /// The off-heap memory of the table, including keys that [#clear()] has not freed yet.
+    /// The off-heap memory of the table, including keys that [#clearAndReturnFreeTask()] has not freed yet.
     long memoryBytes() {
         return allocatedBytes.get();
     }
@@ -174,21 +175,21 @@ final class TrackingTable {
         }
     }
 
-    private void free(long entry) {
-        free(entry, entryBytesOf(entry));
+    private void free(long entryAddress) {
+        free(entryAddress, entryBytesOf(entryAddress));
     }
 
-    private void free(long block, long bytes) {
+    private void free(long blockAddress, long bytes) {
         allocatedBytes.addAndGet(-bytes);
         synchronized (slabCacheLock) {
-            Objects.requireNonNull(slabCache).free(block, bytes);
+            Objects.requireNonNull(slabCache).free(blockAddress, bytes);
         }
     }
 
-    private Heads allocateBuckets(int length) {
-        long address = allocate(8L * length);
-        Memory.fill(address, 8L * length, (byte) 0);
-        return new Heads(address, length);
+    private Heads allocateBuckets(int bucketCount) {
+        long address = allocate(8L * bucketCount);
+        Memory.fill(address, 8L * bucketCount, (byte) 0);
+        return new Heads(address, bucketCount);
     }
 
     private void freeBuckets(Heads heads) {
@@ -197,30 +198,31 @@ final class TrackingTable {
         }
     }
 
-    private Part partOf(Slice key) {
-        return parts[(int) (key.hash() >>> 58)];
+    private Part lockStripeOf(Slice key) {
+        return lockStripes[(int) (key.hash() >>> 58)];
     }
 
-    private static long entryBytesFor(int capacity, int keyLength) {
-        return IDS_OFFSET + 8L * capacity + storedKeyBytes(keyLength);
+    private static long entryBytesFor(int sessionCapacity, int keyLength) {
+        return SESSION_IDS_OFFSET + 8L * sessionCapacity + storedKeyBytes(keyLength);
     }
 
     private static int storedKeyBytes(int keyLength) {
         return keyLength > STORED_KEY_BYTES_MAX ? 0 : keyLength;
     }
 
-    private static long entryBytesOf(long entry) {
-        return entryBytesFor(Memory.getInt(entry + ID_CAPACITY_OFFSET), Memory.getInt(entry + KEY_LENGTH_OFFSET));
+    private static long entryBytesOf(long entryAddress) {
+        return entryBytesFor(
+                Memory.getInt(entryAddress + SESSION_CAPACITY_OFFSET), Memory.getInt(entryAddress + KEY_LENGTH_OFFSET));
     }
 
-    private static long keyAddressOf(long entry) {
-        return entry + IDS_OFFSET + 8L * Memory.getInt(entry + ID_CAPACITY_OFFSET);
+    private static long keyAddressOf(long entryAddress) {
+        return entryAddress + SESSION_IDS_OFFSET + 8L * Memory.getInt(entryAddress + SESSION_CAPACITY_OFFSET);
     }
 
-    private static boolean entryMatchesKey(long entry, Slice key) {
-        return Memory.getLong(entry + HASH_OFFSET) == key.hash()
-                && Memory.getInt(entry + KEY_LENGTH_OFFSET) == key.length()
-                && Memory.equal(keyAddressOf(entry), key.address(), storedKeyBytes(key.length()));
+    private static boolean entryMatchesKey(long entryAddress, Slice key) {
+        return Memory.getLong(entryAddress + HASH_OFFSET) == key.hash()
+                && Memory.getInt(entryAddress + KEY_LENGTH_OFFSET) == key.length()
+                && Memory.equal(keyAddressOf(entryAddress), key.address(), storedKeyBytes(key.length()));
     }
 
     /// An off-heap array with the first entry of each chain.
@@ -228,12 +230,12 @@ final class TrackingTable {
         /// An empty part takes no memory.
         static final Heads NONE = new Heads(0, 0);
 
-        long get(int head) {
-            return Memory.getLong(address + 8L * head);
+        long get(int bucketIndex) {
+            return Memory.getLong(address + 8L * bucketIndex);
         }
 
-        void set(int head, long entry) {
-            Memory.putLong(address + 8L * head, entry);
+        void set(int bucketIndex, long entryAddress) {
+            Memory.putLong(address + 8L * bucketIndex, entryAddress);
         }
     }
 
@@ -251,65 +253,68 @@ final class TrackingTable {
             if (entryCount == 0) {
                 buckets = allocateBuckets(BUCKETS_MIN);
             }
-            int head = bucketOf(key.hash());
-            long before = 0;
-            for (long entry = buckets.get(head); entry != 0; entry = Memory.getLong(entry)) {
-                if (entryMatchesKey(entry, key)) {
-                    addSessionToEntry(entry, before, head, sessionId);
+            int bucketIndex = bucketOf(key.hash());
+            long previousEntryAddress = 0;
+            for (long entryAddress = buckets.get(bucketIndex);
+                    entryAddress != 0;
+                    entryAddress = Memory.getLong(entryAddress)) {
+                if (entryMatchesKey(entryAddress, key)) {
+                    addSessionToEntry(entryAddress, previousEntryAddress, bucketIndex, sessionId);
                     return;
                 }
-                before = entry;
+                previousEntryAddress = entryAddress;
             }
             if (entryCount == buckets.length) {
                 doubleBucketCount();
-                head = bucketOf(key.hash());
+                bucketIndex = bucketOf(key.hash());
             }
-            long entry = allocate(entryBytesFor(1, key.length()));
-            Memory.putLong(entry, buckets.get(head));
-            Memory.putLong(entry + HASH_OFFSET, key.hash());
-            Memory.putInt(entry + KEY_LENGTH_OFFSET, key.length());
-            Memory.putInt(entry + ID_COUNT_OFFSET, 1);
-            Memory.putInt(entry + ID_CAPACITY_OFFSET, 1);
-            Memory.putLong(entry + IDS_OFFSET, sessionId);
-            Memory.copy(key.address(), keyAddressOf(entry), storedKeyBytes(key.length()));
-            buckets.set(head, entry);
+            long entryAddress = allocate(entryBytesFor(1, key.length()));
+            Memory.putLong(entryAddress, buckets.get(bucketIndex));
+            Memory.putLong(entryAddress + HASH_OFFSET, key.hash());
+            Memory.putInt(entryAddress + KEY_LENGTH_OFFSET, key.length());
+            Memory.putInt(entryAddress + SESSION_COUNT_OFFSET, 1);
+            Memory.putInt(entryAddress + SESSION_CAPACITY_OFFSET, 1);
+            Memory.putLong(entryAddress + SESSION_IDS_OFFSET, sessionId);
+            Memory.copy(key.address(), keyAddressOf(entryAddress), storedKeyBytes(key.length()));
+            buckets.set(bucketIndex, entryAddress);
             entryCount++;
             keyCount.incrementAndGet();
             addToPairCount(1);
         }
 
-        private void addSessionToEntry(long entry, long previousEntry, int bucket, long sessionId) {
-            int sessions = Memory.getInt(entry + ID_COUNT_OFFSET);
-            int place = insertionIndex(entry, sessions, sessionId);
-            if (place < sessions && Memory.getLong(entry + IDS_OFFSET + 8L * place) == sessionId) {
+        private void addSessionToEntry(long entryAddress, long previousEntryAddress, int bucket, long sessionId) {
+            int sessionCount = Memory.getInt(entryAddress + SESSION_COUNT_OFFSET);
+            int insertionIndex = insertionIndex(entryAddress, sessionCount, sessionId);
+            if (insertionIndex < sessionCount
+                    && Memory.getLong(entryAddress + SESSION_IDS_OFFSET + 8L * insertionIndex) == sessionId) {
                 return;
             }
-            long target = entry;
-            if (sessions == Memory.getInt(entry + ID_CAPACITY_OFFSET)) {
-                sessions = removeDisconnected(entry, sessions);
-                place = insertionIndex(entry, sessions, sessionId);
-                if (sessions == Memory.getInt(entry + ID_CAPACITY_OFFSET)) {
-                    target = growEntry(entry, sessions * 2);
-                    if (previousEntry == 0) {
-                        buckets.set(bucket, target);
+            long finalEntryAddress = entryAddress;
+            if (sessionCount == Memory.getInt(entryAddress + SESSION_CAPACITY_OFFSET)) {
+                sessionCount = removeDisconnectedSessions(entryAddress, sessionCount);
+                insertionIndex = insertionIndex(entryAddress, sessionCount, sessionId);
+                if (sessionCount == Memory.getInt(entryAddress + SESSION_CAPACITY_OFFSET)) {
+                    finalEntryAddress = growEntry(entryAddress, sessionCount * 2);
+                    if (previousEntryAddress == 0) {
+                        buckets.set(bucket, finalEntryAddress);
                     } else {
-                        Memory.putLong(previousEntry, target);
+                        Memory.putLong(previousEntryAddress, finalEntryAddress);
                     }
                 }
             }
-            long at = target + IDS_OFFSET + 8L * place;
-            Memory.move(at, at + 8, 8L * (sessions - place));
-            Memory.putLong(at, sessionId);
-            Memory.putInt(target + ID_COUNT_OFFSET, sessions + 1);
+            long sessionIdAddress = finalEntryAddress + SESSION_IDS_OFFSET + 8L * insertionIndex;
+            Memory.move(sessionIdAddress, sessionIdAddress + 8, 8L * (sessionCount - insertionIndex));
+            Memory.putLong(sessionIdAddress, sessionId);
+            Memory.putInt(finalEntryAddress + SESSION_COUNT_OFFSET, sessionCount + 1);
             addToPairCount(1);
         }
 
         /// The index of the first id of an entry that is not lower than this one.
-        private static int insertionIndex(long entry, int idCount, long sessionId) {
+        private static int insertionIndex(long entryAddress, int idCount, long sessionId) {
             int low = 0;
             for (int high = idCount; low < high; ) {
                 int middle = (low + high) >>> 1;
-                if (Memory.getLong(entry + IDS_OFFSET + 8L * middle) < sessionId) {
+                if (Memory.getLong(entryAddress + SESSION_IDS_OFFSET + 8L * middle) < sessionId) {
                     low = middle + 1;
                 } else {
                     high = middle;
@@ -324,95 +329,100 @@ final class TrackingTable {
         }
 
         /// Removes sessions that have disconnected; returns how many remain.
-        private int removeDisconnected(long entry, int sessions) {
-            int kept = 0;
-            for (int i = 0; i < sessions; i++) {
-                long id = Memory.getLong(entry + IDS_OFFSET + 8L * i);
-                if (isConnected.test(id)) {
-                    Memory.putLong(entry + IDS_OFFSET + 8L * kept++, id);
+        private int removeDisconnectedSessions(long entryAddress, int sessionCount) {
+            int keptCount = 0;
+            for (int i = 0; i < sessionCount; i++) {
+                long id = Memory.getLong(entryAddress + SESSION_IDS_OFFSET + 8L * i);
+                if (isSessionConnected.test(id)) {
+                    Memory.putLong(entryAddress + SESSION_IDS_OFFSET + 8L * keptCount++, id);
                 }
             }
-            addToPairCount(kept - sessions);
-            return kept;
+            addToPairCount(keptCount - sessionCount);
+            return keptCount;
         }
 
-        private long growEntry(long entry, int capacity) {
-            int keyLength = Memory.getInt(entry + KEY_LENGTH_OFFSET);
-            long wide = allocate(entryBytesFor(capacity, keyLength));
-            Memory.copy(entry, wide, IDS_OFFSET + 8L * Memory.getInt(entry + ID_CAPACITY_OFFSET));
-            Memory.putInt(wide + ID_CAPACITY_OFFSET, capacity);
-            Memory.copy(keyAddressOf(entry), keyAddressOf(wide), storedKeyBytes(keyLength));
-            free(entry);
-            return wide;
+        private long growEntry(long entryAddress, int sessionCapacity) {
+            int keyLength = Memory.getInt(entryAddress + KEY_LENGTH_OFFSET);
+            long grownEntryAddress = allocate(entryBytesFor(sessionCapacity, keyLength));
+            Memory.copy(
+                    entryAddress,
+                    grownEntryAddress,
+                    SESSION_IDS_OFFSET + 8L * Memory.getInt(entryAddress + SESSION_CAPACITY_OFFSET));
+            Memory.putInt(grownEntryAddress + SESSION_CAPACITY_OFFSET, sessionCapacity);
+            Memory.copy(keyAddressOf(entryAddress), keyAddressOf(grownEntryAddress), storedKeyBytes(keyLength));
+            free(entryAddress);
+            return grownEntryAddress;
         }
 
         private void doubleBucketCount() {
-            var old = buckets;
-            buckets = allocateBuckets(old.length * 2);
-            for (int i = 0; i < old.length; i++) {
-                long entry = old.get(i);
-                while (entry != 0) {
-                    long next = Memory.getLong(entry);
-                    int head = bucketOf(Memory.getLong(entry + HASH_OFFSET));
-                    Memory.putLong(entry, buckets.get(head));
-                    buckets.set(head, entry);
-                    entry = next;
+            var oldBuckets = buckets;
+            buckets = allocateBuckets(oldBuckets.length * 2);
+            for (int i = 0; i < oldBuckets.length; i++) {
+                long entryAddress = oldBuckets.get(i);
+                while (entryAddress != 0) {
+                    long nextEntryAddress = Memory.getLong(entryAddress);
+                    int bucketIndex = bucketOf(Memory.getLong(entryAddress + HASH_OFFSET));
+                    Memory.putLong(entryAddress, buckets.get(bucketIndex));
+                    buckets.set(bucketIndex, entryAddress);
+                    entryAddress = nextEntryAddress;
                 }
             }
-            freeBuckets(old);
+            freeBuckets(oldBuckets);
         }
 
-        synchronized boolean remove(Slice key, Ids into) {
+        synchronized boolean remove(Slice key, Ids trackingSessions) {
             if (entryCount == 0) {
                 return false;
             }
-            int head = bucketOf(key.hash());
-            long before = 0;
-            for (long entry = buckets.get(head); entry != 0; entry = Memory.getLong(entry)) {
-                if (entryMatchesKey(entry, key)) {
-                    long next = Memory.getLong(entry);
-                    if (before == 0) {
-                        buckets.set(head, next);
+            int bucketIndex = bucketOf(key.hash());
+            long previousEntryAddress = 0;
+            for (long entryAddress = buckets.get(bucketIndex);
+                    entryAddress != 0;
+                    entryAddress = Memory.getLong(entryAddress)) {
+                if (entryMatchesKey(entryAddress, key)) {
+                    long nextEntryAddress = Memory.getLong(entryAddress);
+                    if (previousEntryAddress == 0) {
+                        buckets.set(bucketIndex, nextEntryAddress);
                     } else {
-                        Memory.putLong(before, next);
+                        Memory.putLong(previousEntryAddress, nextEntryAddress);
                     }
-                    copyIdsAndFreeEntry(entry, into);
+                    copyIdsAndFreeEntry(entryAddress, trackingSessions);
                     return true;
                 }
-                before = entry;
+                previousEntryAddress = entryAddress;
             }
             return false;
         }
 
-        synchronized boolean removeRandomKey(Ids into) {
+        synchronized boolean removeRandomKey(Ids trackingSessions) {
             if (entryCount == 0) {
                 return false;
             }
-            int head = ThreadLocalRandom.current().nextInt(buckets.length);
-            while (buckets.get(head) == 0) {
-                head = (head + 1) & (buckets.length - 1);
+            int bucketIndex = ThreadLocalRandom.current().nextInt(buckets.length);
+            while (buckets.get(bucketIndex) == 0) {
+                bucketIndex = (bucketIndex + 1) & (buckets.length - 1);
             }
-            long entry = buckets.get(head);
-            buckets.set(head, Memory.getLong(entry));
-            int length = Memory.getInt(entry + KEY_LENGTH_OFFSET);
+            long entryAddress = buckets.get(bucketIndex);
+            buckets.set(bucketIndex, Memory.getLong(entryAddress));
+            int length = Memory.getInt(entryAddress + KEY_LENGTH_OFFSET);
             var key = new byte[storedKeyBytes(length)];
-            Memory.copy(keyAddressOf(entry), key, 0, key.length);
-            into.evictedKey = key.length == length ? key : null;
-            copyIdsAndFreeEntry(entry, into);
+            Memory.copy(keyAddressOf(entryAddress), key, 0, key.length);
+            trackingSessions.evictedKey = key.length == length ? key : null;
+            copyIdsAndFreeEntry(entryAddress, trackingSessions);
             return true;
         }
 
-        private void copyIdsAndFreeEntry(long entry, Ids into) {
-            int sessions = Memory.getInt(entry + ID_COUNT_OFFSET);
-            into.copyFrom(entry + IDS_OFFSET, sessions);
-            free(entry);
+        private void copyIdsAndFreeEntry(long entryAddress, Ids trackingSessions) {
+            int sessionCount = Memory.getInt(entryAddress + SESSION_COUNT_OFFSET);
+            trackingSessions.copyFrom(entryAddress + SESSION_IDS_OFFSET, sessionCount);
+            free(entryAddress);
             entryCount--;
             if (entryCount == 0) {
                 freeBuckets(buckets);
                 buckets = Heads.NONE;
             }
             keyCount.decrementAndGet();
-            addToPairCount(-sessions);
+            addToPairCount(-sessionCount);
         }
 
         synchronized void defragment(Evacuation evacuation) {
@@ -421,24 +431,26 @@ final class TrackingTable {
             }
             buckets = new Heads(
                     relocateIfDefragmenting(buckets.address, 8L * buckets.length, evacuation), buckets.length);
-            for (int head = 0; head < buckets.length; head++) {
-                long link = buckets.address + 8L * head;
-                for (long entry = Memory.getLong(link); entry != 0; entry = Memory.getLong(link)) {
-                    long moved = relocateIfDefragmenting(entry, entryBytesOf(entry), evacuation);
-                    Memory.putLong(link, moved);
-                    link = moved;
+            for (int bucketIndex = 0; bucketIndex < buckets.length; bucketIndex++) {
+                long pointerAddress = buckets.address + 8L * bucketIndex;
+                for (long entryAddress = Memory.getLong(pointerAddress);
+                        entryAddress != 0;
+                        entryAddress = Memory.getLong(pointerAddress)) {
+                    long newAddress = relocateIfDefragmenting(entryAddress, entryBytesOf(entryAddress), evacuation);
+                    Memory.putLong(pointerAddress, newAddress);
+                    pointerAddress = newAddress;
                 }
             }
         }
 
         /// Removes the chains and returns them; the caller frees them.
-        synchronized Heads detachChains() {
-            var old = buckets;
+        synchronized Heads detachAllBuckets() {
+            var oldBuckets = buckets;
             keyCount.addAndGet(-entryCount);
             addToPairCount(-sessionIdCount);
             buckets = Heads.NONE;
             entryCount = 0;
-            return old;
+            return oldBuckets;
         }
     }
 }

@@ -31,11 +31,11 @@ final class AcceptedCodeQuota implements MemoryQuota {
     /// most.
     ///
     /// @throws CommandException if the heap is full
-    static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
+    static LuaCode compile(LuaString source, String chunkName) throws LuaSyntaxError {
         var quota = new AcceptedCodeQuota();
         long tokenBytes = COMPILER_COPIES_PER_TOKEN * source.length();
         try {
-            return LuaCode.compile(source, name, (bytes, newBytes) -> {
+            return LuaCode.compile(source, chunkName, (bytes, newBytes) -> {
                 if (!quota.tryResize(bytes + tokenBytes, newBytes + tokenBytes, 0)) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
@@ -59,21 +59,21 @@ final class AcceptedCodeQuota implements MemoryQuota {
 
     @Override
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
-        long growth = bytes - heapAccount.usedBytes();
-        heapAccount.forceCharge(growth); // first, so that the commands of clients leave room
+        long growthBytes = bytes - heapAccount.usedBytes();
+        heapAccount.forceCharge(growthBytes); // first, so that the commands of clients leave room
         long formerGrantBytes = heapGrant.grantedBytes();
         heapGrant.resize(slotBytes);
         for (int retries = 0; retries < RETRIES_MAX; retries++) {
-            boolean isOnlyUser = HeapBudget.COMMANDS.usedBytes() <= bytes;
+            boolean isOnlyBudgetUser = HeapBudget.COMMANDS.usedBytes() <= bytes;
             if (MeasuredHeap.hasRoom(newBytes)) {
                 return true;
             }
-            if (isOnlyUser) {
+            if (isOnlyBudgetUser) {
                 break;
             }
             LockSupport.parkNanos(RETRY_DELAY_NS);
         }
-        heapAccount.release(growth);
+        heapAccount.release(growthBytes);
         heapGrant.resize(formerGrantBytes);
         hasRefusedAllocation = true;
         return false;

@@ -20,24 +20,25 @@ final class CommandArguments {
     /// The heap memory of a slice and its offset.
     private static final int HEAP_BYTES_PER_ARGUMENT = 40;
 
-    private final RespWriter buffer = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
-    private Slice[] slices = new Slice[16];
-    private int[] offsets = new int[16];
+    private final RespWriter argumentBytes = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final MemoryReservation memoryReservation = new MemoryReservation(MemoryCeiling.PROCESS);
+    private Slice[] argumentSlices = new Slice[16];
+    private int[] argumentOffsets = new int[16];
 
     CommandArguments() {
-        buffer.setGrowthCheck(bytes -> {
+        argumentBytes.setGrowthCheck(bytes -> {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.ARGUMENT_TOO_LONG;
             }
-            if (!reservation.releaseAndTryReserve(bytes)) {
+            if (!memoryReservation.releaseAndTryReserve(bytes)) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
         });
-        Arrays.setAll(slices, _ -> new Slice());
+        Arrays.setAll(argumentSlices, _ -> new Slice());
     }
 
-    /// Copies the arguments into the buffer, and points [#slices()] at them. Call [#clear()] after using them.
+    /// Copies the arguments into the buffer, and points [#argumentSlices()] at them. Call [#clear()] after using
+    /// them.
     ///
     /// @return false if an argument is neither a string nor a number
     /// @throws CommandException if the arguments together are too long
@@ -48,58 +49,60 @@ final class CommandArguments {
         }
         ensureCapacity(count + 1);
         for (int i = 0; i < count; i++) {
-            offsets[i] = buffer.size();
+            argumentOffsets[i] = argumentBytes.size();
             switch (call.at(i + 1)) {
-                case LuaString string -> buffer.rawBytes(string.bytes());
-                case Double number -> buffer.rawBytes(formatNumber(number).getBytes(StandardCharsets.US_ASCII));
+                case LuaString string -> argumentBytes.rawBytes(string.bytes());
+                case Double number ->
+                    argumentBytes.rawBytes(formatNumber(number).getBytes(StandardCharsets.US_ASCII));
                 case null, default -> {
                     return false;
                 }
             }
         }
-        reservation.close();
-        offsets[count] = buffer.size();
+        memoryReservation.close();
+        argumentOffsets[count] = argumentBytes.size();
         for (int i = 0; i < count; i++) {
-            slices[i].point(buffer.address() + offsets[i], offsets[i + 1] - offsets[i]);
+            argumentSlices[i].point(
+                    argumentBytes.address() + argumentOffsets[i], argumentOffsets[i + 1] - argumentOffsets[i]);
         }
         return true;
     }
 
     /// One slice for each argument, valid until [#clear()]. The array may be longer.
-    Slice[] slices() {
-        return slices;
+    Slice[] argumentSlices() {
+        return argumentSlices;
     }
 
     void clear() {
-        reservation.close();
-        buffer.clear();
-        if (slices.length > RETAINED_ARGUMENTS_MAX) {
+        memoryReservation.close();
+        argumentBytes.clear();
+        if (argumentSlices.length > RETAINED_ARGUMENTS_MAX) {
             Arrays.fill(
-                    slices,
+                    argumentSlices,
                     RETAINED_ARGUMENTS_MAX,
-                    slices.length,
-                    slices[0]); // the last call still refers to this array
-            slices = Arrays.copyOf(slices, RETAINED_ARGUMENTS_MAX);
-            offsets = Arrays.copyOf(offsets, RETAINED_ARGUMENTS_MAX);
+                    argumentSlices.length,
+                    argumentSlices[0]); // the last call still refers to this array
+            argumentSlices = Arrays.copyOf(argumentSlices, RETAINED_ARGUMENTS_MAX);
+            argumentOffsets = Arrays.copyOf(argumentOffsets, RETAINED_ARGUMENTS_MAX);
         }
     }
 
     private void ensureCapacity(int count) {
-        if (count <= slices.length) {
+        if (count <= argumentSlices.length) {
             return;
         }
-        int old = slices.length;
-        int capacity = Math.max(count, Math.min(old * 2, RETAINED_ARGUMENTS_MAX));
-        slices = Arrays.copyOf(slices, capacity);
-        offsets = Arrays.copyOf(offsets, capacity);
-        for (int i = old; i < capacity; i++) {
-            slices[i] = new Slice();
+        int oldCapacity = argumentSlices.length;
+        int capacity = Math.max(count, Math.min(oldCapacity * 2, RETAINED_ARGUMENTS_MAX));
+        argumentSlices = Arrays.copyOf(argumentSlices, capacity);
+        argumentOffsets = Arrays.copyOf(argumentOffsets, capacity);
+        for (int i = oldCapacity; i < capacity; i++) {
+            argumentSlices[i] = new Slice();
         }
     }
 
     /// Formats a number like C: whole numbers without a point, others with 17 digits.
     private static String formatNumber(double number) {
-        long whole = (long) number;
-        return whole == number ? Long.toString(whole) : LuaNumbers.format(number, 17);
+        long integerPart = (long) number;
+        return integerPart == number ? Long.toString(integerPart) : LuaNumbers.format(number, 17);
     }
 }

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
 
 /// EVAL and its variants, and SCRIPT.
 public final class EvalCommands implements Family {
-    private final Scripts scripts;
-    private final ScriptCache cache;
-    private final LongSupplier memoryBytesMax;
+    private final Scripts scriptRunner;
+    private final ScriptCache scriptCache;
+    private final LongSupplier scriptMemoryBytesMax;
 
-    /// @param memoryBytesMax bytes that a script may use
-    public EvalCommands(Scripts scripts, ScriptCache cache, LongSupplier memoryBytesMax) {
-        this.scripts = scripts;
-        this.cache = cache;
-        this.memoryBytesMax = memoryBytesMax;
+    /// @param scriptMemoryBytesMax bytes that a script may use
+    public EvalCommands(Scripts scriptRunner, ScriptCache scriptCache, LongSupplier scriptMemoryBytesMax) {
+        this.scriptRunner = scriptRunner;
+        this.scriptCache = scriptCache;
+        this.scriptMemoryBytesMax = scriptMemoryBytesMax;
     }
 
     @Override
@@ -58,7 +58,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void eval(Call call) {
-        runScript(call, cache.findOrCompile(call, call.at(1)), false);
+        runScript(call, scriptCache.findOrCompile(call, call.at(1)), false);
     }
 
     final Command evalRo = reads(
@@ -74,7 +74,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalRo(Call call) {
-        runScript(call, cache.findOrCompile(call, call.at(1)), true);
+        runScript(call, scriptCache.findOrCompile(call, call.at(1)), true);
     }
 
     final Command evalsha = runs(
@@ -113,16 +113,16 @@ public final class EvalCommands implements Family {
     /// If the script is long and not cached yet, compiles it on a worker thread, before any lock is taken. A short
     /// script takes less time to compile than the switch to another thread.
     private Handler precompileIfLong(Call call, boolean isReadOnly) {
-        var text = call.at(1);
-        if (text.length() <= ScriptCache.INLINE_COMPILE_BYTES_MAX) {
+        var source = call.at(1);
+        if (source.length() <= ScriptCache.EVENT_LOOP_COMPILE_BYTES_MAX) {
             return call.command().handler;
         }
-        var cached = cache.findBySource(call, text);
+        var cached = scriptCache.findBySource(call, source);
         if (cached == null && call.mayMoveToWorker()) {
             call.control().sendToMonitors(call);
             throw OffloadException.INSTANCE;
         }
-        var script = cached == null ? cache.findOrCompile(call, text) : cached;
+        var script = cached == null ? scriptCache.findOrCompile(call, source) : cached;
         return running -> runScript(running, script, isReadOnly);
     }
 
@@ -135,12 +135,12 @@ public final class EvalCommands implements Family {
     }
 
     private boolean evalshaMayWrite(Call call) {
-        var script = cache.findBySha(call.at(1));
+        var script = scriptCache.findBySha(call.at(1));
         return script == null || !script.flags.noWrites();
     }
 
     private Script requireCachedScript(Call call) {
-        var script = cache.findBySha(call.at(1));
+        var script = scriptCache.findBySha(call.at(1));
         if (script == null) {
             throw CommandException.NO_SCRIPT;
         }
@@ -148,10 +148,10 @@ public final class EvalCommands implements Family {
     }
 
     private void runScript(Call call, Script script, boolean isReadOnly) {
-        int keys = ScriptArguments.parseKeyCount(call);
-        ScriptArguments.requireWithinMemoryLimit(call, memoryBytesMax.getAsLong());
+        int keyCount = ScriptArguments.parseKeyCount(call);
+        ScriptArguments.requireWithinMemoryLimit(call, scriptMemoryBytesMax.getAsLong());
         script.markUsed();
-        scripts.run(call, script.sha1Hex, script.flags, isReadOnly, script.history, new Scripts.Body() {
+        scriptRunner.run(call, script.sha1Hex, script.flags, isReadOnly, script.runHistory, new Scripts.Body() {
             @Override
             public boolean isFunction() {
                 return false;
@@ -160,14 +160,14 @@ public final class EvalCommands implements Family {
             @Override
             public LuaRun createRun(ScriptEngine engine) {
                 return engine.newScriptRun(
-                        memoryBytesMax.getAsLong(),
-                        ScriptArguments.toLuaStrings(call, 3, 3 + keys),
-                        ScriptArguments.toLuaStrings(call, 3 + keys, call.count()));
+                        scriptMemoryBytesMax.getAsLong(),
+                        ScriptArguments.toLuaStrings(call, 3, 3 + keyCount),
+                        ScriptArguments.toLuaStrings(call, 3 + keyCount, call.count()));
             }
 
             @Override
             public @Nullable Object[] run(LuaRun run) {
-                return script.code.execute(run);
+                return script.compiledCode.execute(run);
             }
         });
     }
@@ -185,10 +185,10 @@ public final class EvalCommands implements Family {
 
     /// Replies with the SHA1.
     void scriptLoad(Call call) {
-        if (call.at(2).length() > ScriptCache.INLINE_COMPILE_BYTES_MAX) {
+        if (call.at(2).length() > ScriptCache.EVENT_LOOP_COMPILE_BYTES_MAX) {
             call.expectWork(Long.MAX_VALUE);
         }
-        call.reply().bulk(cache.loadPermanently(call, call.at(2)).sha1Hex);
+        call.reply().bulk(scriptCache.loadPermanently(call, call.at(2)).sha1Hex);
     }
 
     final Command scriptExists = runs("script|exists sha1 [sha1 ...]", NOSCRIPT)
@@ -201,7 +201,7 @@ public final class EvalCommands implements Family {
     void scriptExists(Call call) {
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            call.reply().integer(cache.findBySha(call.at(i)) == null ? 0 : 1);
+            call.reply().integer(scriptCache.findBySha(call.at(i)) == null ? 0 : 1);
         }
     }
 
@@ -212,11 +212,11 @@ public final class EvalCommands implements Family {
 
     /// Replies with the script's text.
     void scriptShow(Call call) {
-        var found = cache.findBySha(call.at(2));
-        if (found == null) {
+        var cachedScript = scriptCache.findBySha(call.at(2));
+        if (cachedScript == null) {
             throw CommandException.NO_SCRIPT;
         }
-        call.reply().bulk(found.source.bytes());
+        call.reply().bulk(cachedScript.source.bytes());
     }
 
     final Command scriptFlush = runs("script|flush [ASYNC|SYNC]", NOSCRIPT)
@@ -231,7 +231,7 @@ public final class EvalCommands implements Family {
                 || (call.count() == 3 && !call.at(2).is("ASYNC") && !call.at(2).is("SYNC"))) {
             throw CommandException.error("SCRIPT FLUSH only support SYNC|ASYNC option");
         }
-        cache.flush();
+        scriptCache.flush();
         call.reply().ok();
     }
 
@@ -243,7 +243,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with OK once the script has been told to stop.
     void scriptKill(Call call) {
-        scripts.kill(false);
+        scriptRunner.kill(false);
         call.reply().ok();
     }
 

@@ -47,7 +47,7 @@ public final class FunctionCommands implements Family {
 
     /// The longest library from a master or a file, which Redis may have written. Compiling copies it several
     /// times.
-    private static final int ACCEPTED_SOURCE_BYTES_MAX =
+    private static final int REPLICATED_SOURCE_BYTES_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() / 12, ScriptCache.SOURCE_BYTES_MAX, 32 << 20);
 
     /// Reads the payload of FUNCTION DUMP.
@@ -55,34 +55,34 @@ public final class FunctionCommands implements Family {
         /// Passes each source text to the visitor.
         ///
         /// @throws CommandException if the payload is damaged, or a text is too long
-        void read(Slice payload, int textBytesMax, Consumer<Slice> visitor);
+        void read(Slice payload, int sourceBytesMax, Consumer<Slice> visitor);
     }
 
-    private final Scripts scripts;
+    private final Scripts scriptRunner;
     private final Functions functions;
     private final Function<List<byte[]>, byte[]> dumpSerializer;
     private final PayloadParser dumpParser;
-    private final LongSupplier memoryBytesMax;
+    private final LongSupplier scriptMemoryBytesMax;
     private final ScheduledExecutorService timer;
 
     /// Slot migrations load one library at a time, because each load may take all free heap.
     private final Lock migrationLoadLock = new ReentrantLock(true);
 
     /// @param dumpSerializer converts the source texts of libraries to the payload of FUNCTION DUMP
-    /// @param memoryBytesMax how many bytes a function may use
+    /// @param scriptMemoryBytesMax how many bytes a function may use
     /// @param timer stops libraries that take too long to load
     public FunctionCommands(
-            Scripts scripts,
+            Scripts scriptRunner,
             Functions functions,
             Function<List<byte[]>, byte[]> dumpSerializer,
             PayloadParser dumpParser,
-            LongSupplier memoryBytesMax,
+            LongSupplier scriptMemoryBytesMax,
             ScheduledExecutorService timer) {
-        this.scripts = scripts;
+        this.scriptRunner = scriptRunner;
         this.functions = functions;
         this.dumpSerializer = dumpSerializer;
         this.dumpParser = dumpParser;
-        this.memoryBytesMax = memoryBytesMax;
+        this.scriptMemoryBytesMax = scriptMemoryBytesMax;
         this.timer = timer;
     }
 
@@ -134,7 +134,7 @@ public final class FunctionCommands implements Family {
     }
 
     private static FunctionLibrary.@Nullable Function findFunction(@Nullable FunctionLibrary library, String name) {
-        return library == null ? null : library.functions().get(Ascii.toLowerCase(name));
+        return library == null ? null : library.functionsByName().get(Ascii.toLowerCase(name));
     }
 
     private void runFunction(Call call, boolean isReadOnly) {
@@ -158,61 +158,64 @@ public final class FunctionCommands implements Family {
         if (!call.at(2).isLong()) {
             throw CommandException.error("Bad number of keys provided");
         }
-        int keys = ScriptArguments.parseKeyCount(call);
-        ScriptArguments.requireWithinMemoryLimit(call, memoryBytesMax.getAsLong());
+        int keyCount = ScriptArguments.parseKeyCount(call);
+        ScriptArguments.requireWithinMemoryLimit(call, scriptMemoryBytesMax.getAsLong());
         requireCallable(library);
         if (!call.isReplicatedOrReplayed()) {
-            ScriptQuota.requireRoomForVariables();
+            ScriptQuota.requireHeapForLibraryVariables();
         }
-        scripts.run(call, function.name(), function.flags(), isReadOnly, function.history(), new Scripts.Body() {
-            @Override
-            public boolean isFunction() {
-                return true;
-            }
-
-            @Override
-            public LuaRun createRun(ScriptEngine engine) {
-                return engine.newFunctionRun(memoryBytesMax.getAsLong());
-            }
-
-            @Override
-            public @Nullable Object[] run(LuaRun run) {
-                lockLibrary(library, call, run);
-                if (!functions.contains(library)) {
-                    throw new LibraryRemovedException();
-                }
-                library.memory().chargeToRun(run);
-                var keyTable = LuaTable.of(run, ScriptArguments.toLuaStrings(call, 3, 3 + keys));
-                var arguments = LuaTable.of(run, ScriptArguments.toLuaStrings(call, 3 + keys, call.count()));
-                return LuaCalls.call(run, function.body(), keyTable, arguments);
-            }
-
-            /// The lock is held until now, because the result may be a table that the library keeps.
-            @Override
-            public void end(LuaRun run) {
-                if (!library.lock().isHeldByCurrentThread()) {
-                    return;
-                }
-                try {
-                    long allocatedBytes = run.totalAllocatedBytes() + ScriptArguments.heapBytes(call);
-                    if (library.memory().recordCall(allocatedBytes, functions.unmeasuredBytesMax())) {
-                        functions.enforceMemoryLimit();
+        scriptRunner.run(
+                call, function.name(), function.flags(), isReadOnly, function.runHistory(), new Scripts.Body() {
+                    @Override
+                    public boolean isFunction() {
+                        return true;
                     }
-                } finally {
-                    library.lock().unlock();
-                }
-            }
 
-            @Override
-            public boolean areUnchanged() {
-                boolean hasStarted = library.lock().isHeldByCurrentThread();
-                return !hasStarted || library.variables().areUnchanged();
-            }
-        });
+                    @Override
+                    public LuaRun createRun(ScriptEngine engine) {
+                        return engine.newFunctionRun(scriptMemoryBytesMax.getAsLong());
+                    }
+
+                    @Override
+                    public @Nullable Object[] run(LuaRun run) {
+                        lockLibrary(library, call, run);
+                        if (!functions.contains(library)) {
+                            throw new LibraryRemovedException();
+                        }
+                        library.memoryUsage().chargeToRun(run);
+                        var keyTable = LuaTable.of(run, ScriptArguments.toLuaStrings(call, 3, 3 + keyCount));
+                        var arguments =
+                                LuaTable.of(run, ScriptArguments.toLuaStrings(call, 3 + keyCount, call.count()));
+                        return LuaCalls.call(run, function.body(), keyTable, arguments);
+                    }
+
+                    /// The lock is held until now, because the result may be a table that the library keeps.
+                    @Override
+                    public void end(LuaRun run) {
+                        if (!library.executionLock().isHeldByCurrentThread()) {
+                            return;
+                        }
+                        try {
+                            long allocatedBytes = run.totalAllocatedBytes() + ScriptArguments.heapBytes(call);
+                            if (library.memoryUsage()
+                                    .recordCallAndRemeasureIfDue(allocatedBytes, functions.unmeasuredBytesMax())) {
+                                functions.enforceMemoryLimit();
+                            }
+                        } finally {
+                            library.executionLock().unlock();
+                        }
+                    }
+
+                    @Override
+                    public boolean areUnchanged() {
+                        boolean hasStarted = library.executionLock().isHeldByCurrentThread();
+                        return !hasStarted || library.capturedVariables().areUnchanged();
+                    }
+                });
     }
 
     private static void requireCallable(FunctionLibrary library) {
-        if (library.memory().isSourceOnly()) {
+        if (library.memoryUsage().isSourceOnly()) {
             throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
         }
     }
@@ -221,7 +224,7 @@ public final class FunctionCommands implements Family {
     @SuppressWarnings("LockNotBeforeTry") // unlocked when the function ends
     private static void lockLibrary(FunctionLibrary library, Call call, LuaRun run) {
         try {
-            if (library.lock().tryLock(ScriptHistory.EVENT_LOOP_RUN_NS_MAX, TimeUnit.NANOSECONDS)) {
+            if (library.executionLock().tryLock(ScriptHistory.EVENT_LOOP_RUN_NS_MAX, TimeUnit.NANOSECONDS)) {
                 return;
             }
         } catch (InterruptedException closing) {
@@ -256,24 +259,25 @@ public final class FunctionCommands implements Family {
         call.expectWork(Long.MAX_VALUE); // a library's text is a program, and may take long
         var library = loadLibrary(call, call.at(call.count() - 1));
         // It is not charged while the command waits for locks.
-        Functions.requireWithinHeapLimit(Functions.heapBytes(library), heapBytesMax(call));
-        boolean replaces = mayReplace;
-        return running -> addLibrary(running, library, replaces);
+        Functions.requireWithinHeapLimit(Functions.heapBytes(library), libraryHeapBytesMax(call));
+        boolean mayReplaceExisting = mayReplace;
+        return running -> addLibrary(running, library, mayReplaceExisting);
     }
 
     private static int sourceBytesMax(Call call) {
-        return call.isReplicatedOrReplayed() ? ACCEPTED_SOURCE_BYTES_MAX : ScriptCache.SOURCE_BYTES_MAX;
+        return call.isReplicatedOrReplayed() ? REPLICATED_SOURCE_BYTES_MAX : ScriptCache.SOURCE_BYTES_MAX;
     }
 
-    private long heapBytesMax(Call call) {
+    private long libraryHeapBytesMax(Call call) {
         if (call.dataAccess().isLoading()) {
             return Functions.HEAP_BYTES_AT_LOAD_MAX;
         }
-        return call.cannotBeRefused() ? Functions.REPLICATED_HEAP_BYTES_MAX : functions.heapBytesMax();
+        return call.cannotBeRefused() ? Functions.HEAP_BYTES_WHEN_REPLICATED_MAX : functions.heapBytesMax();
     }
 
     private void requireRoomAndNoNameClash(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
-        Functions.requireWithinHeapLimit(functions.heapBytesAfterAdding(libraries, replacesAll), heapBytesMax(call));
+        Functions.requireWithinHeapLimit(
+                functions.heapBytesAfterAdding(libraries, replacesAll), libraryHeapBytesMax(call));
         if (!replacesAll && !call.cannotBeRefused()) {
             functions.requireNoClashWithSourceOnly(libraries);
         }
@@ -282,11 +286,11 @@ public final class FunctionCommands implements Family {
     private void addLibrary(Call call, FunctionLibrary library, boolean mayReplace) {
         requireRoomAndNoNameClash(call, List.of(library), false);
         functions.add(library, mayReplace);
-        var journal = call.journalAs(4);
-        journal.bulk("FUNCTION");
-        journal.bulk("LOAD");
-        journal.bulk("REPLACE");
-        journal.bulk(call.at(call.count() - 1));
+        var journalledCommand = call.journalAs(4);
+        journalledCommand.bulk("FUNCTION");
+        journalledCommand.bulk("LOAD");
+        journalledCommand.bulk("REPLACE");
+        journalledCommand.bulk(call.at(call.count() - 1));
         call.control().markNonKeyChange();
         call.reply().bulk(library.name());
     }
@@ -308,18 +312,18 @@ public final class FunctionCommands implements Family {
 
     private FunctionLibrary compileLibrary(Call call, Slice source) {
         if (call.isReplicatedOrReplayed()) {
-            AcceptedCodeQuota.requireHeapRoom(Math.min(source.length(), ACCEPTED_SOURCE_BYTES_MAX));
+            AcceptedCodeQuota.requireHeapRoom(Math.min(source.length(), REPLICATED_SOURCE_BYTES_MAX));
         }
         var text = LuaString.wrap(ScriptQuota.copySourceToHeap(call, source, sourceBytesMax(call)));
         if (call.dataAccess().isLoading()) {
-            return LibraryLoader.loadOrKeepSourceOnly(text, scripts.engine(), functions);
+            return LibraryLoader.loadOrKeepSourceOnly(text, scriptRunner.engine(), functions);
         }
         if (call.cannotBeRefused()) {
-            return LibraryLoader.loadAlreadyAccepted(text, scripts.engine());
+            return LibraryLoader.loadReplicatedOrReplayed(text, scriptRunner.engine());
         }
         return call.isReplicatedOrReplayed()
-                ? LibraryLoader.loadFromMigration(text, scripts.engine(), timer)
-                : LibraryLoader.load(text, scripts.engine(), memoryBytesMax.getAsLong(), timer);
+                ? LibraryLoader.loadFromMigration(text, scriptRunner.engine(), timer)
+                : LibraryLoader.load(text, scriptRunner.engine(), scriptMemoryBytesMax.getAsLong(), timer);
     }
 
     final Command functionDelete = writes("function|delete library-name", NOSCRIPT)
@@ -379,9 +383,12 @@ public final class FunctionCommands implements Family {
         if (call.count() > 4) {
             throw CommandException.subcommandSyntaxError("function", call.at(1).toString());
         }
-        boolean flushes = call.count() == 4 && call.at(3).is("FLUSH");
-        boolean replaces = call.count() == 4 && call.at(3).is("REPLACE");
-        if (call.count() == 4 && !flushes && !replaces && !call.at(3).is("APPEND")) {
+        boolean deletesExistingFirst = call.count() == 4 && call.at(3).is("FLUSH");
+        boolean mayReplaceExisting = call.count() == 4 && call.at(3).is("REPLACE");
+        if (call.count() == 4
+                && !deletesExistingFirst
+                && !mayReplaceExisting
+                && !call.at(3).is("APPEND")) {
             throw CommandException.error(
                     "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
@@ -396,17 +403,18 @@ public final class FunctionCommands implements Family {
             var library = loadLibrary(call, text);
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
-            Functions.requireWithinHeapLimit(heapBytes[0], heapBytesMax(call));
+            Functions.requireWithinHeapLimit(heapBytes[0], libraryHeapBytesMax(call));
         });
-        return running -> restoreLibraries(running, libraries, flushes, replaces);
+        return running -> restoreLibraries(running, libraries, deletesExistingFirst, mayReplaceExisting);
     }
 
-    private void restoreLibraries(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
-        requireRoomAndNoNameClash(call, libraries, flushes);
-        if (flushes) {
+    private void restoreLibraries(
+            Call call, List<FunctionLibrary> libraries, boolean deletesExistingFirst, boolean mayReplaceExisting) {
+        requireRoomAndNoNameClash(call, libraries, deletesExistingFirst);
+        if (deletesExistingFirst) {
             functions.replaceAll(libraries);
         } else {
-            functions.addAll(libraries, replaces);
+            functions.addAll(libraries, mayReplaceExisting);
         }
         call.control().markNonKeyChange();
         call.reply().ok();
@@ -434,19 +442,19 @@ public final class FunctionCommands implements Family {
                 throw CommandException.error("Unknown argument " + call.at(i));
             }
         }
-        var matching = new ArrayList<FunctionLibrary>();
+        var matchingLibraries = new ArrayList<FunctionLibrary>();
         for (var library : functions.libraries()) {
             if (pattern == null || pattern.matches(call.scratch(library.name()))) {
-                matching.add(library);
+                matchingLibraries.add(library);
             }
         }
-        int lengthMax = matching.stream()
+        int longestNameLength = matchingLibraries.stream()
                 .mapToInt(FunctionLibrary::longestFunctionNameLength)
                 .max()
                 .orElse(0);
-        call.memory().reserveHeap(lengthMax); // for the bytes of one name at a time
-        call.reply().array(matching.size());
-        for (var library : matching) {
+        call.memory().reserveHeap(longestNameLength); // for the bytes of one name at a time
+        call.reply().array(matchingLibraries.size());
+        for (var library : matchingLibraries) {
             writeLibrary(call, library, withCode);
         }
     }
@@ -459,8 +467,8 @@ public final class FunctionCommands implements Family {
         reply.bulk("engine");
         reply.bulk("LUA");
         reply.bulk("functions");
-        reply.array(library.functions().size());
-        for (var function : library.functions().values()) {
+        reply.array(library.functionsByName().size());
+        for (var function : library.functionsByName().values()) {
             reply.map(3);
             reply.bulk("name");
             reply.bulk(function.name());
@@ -492,18 +500,18 @@ public final class FunctionCommands implements Family {
         var reply = call.reply();
         reply.map(2);
         reply.bulk("running_script");
-        var running = scripts.longestRunning();
-        if (running == null) {
+        var runningScript = scriptRunner.longestRunning();
+        if (runningScript == null) {
             reply.nil();
         } else {
             reply.map(3);
             reply.bulk("name");
-            reply.bulk(running.name);
+            reply.bulk(runningScript.shaOrFunctionName);
             reply.bulk("command");
-            reply.array(running.commandArguments.size());
-            running.commandArguments.forEach(reply::bulk);
+            reply.array(runningScript.commandArguments.size());
+            runningScript.commandArguments.forEach(reply::bulk);
             reply.bulk("duration_ms");
-            reply.integer((System.nanoTime() - running.startedNs) / 1_000_000);
+            reply.integer((System.nanoTime() - runningScript.startedAtNs) / 1_000_000);
         }
         reply.bulk("engines");
         reply.map(1);
@@ -523,7 +531,7 @@ public final class FunctionCommands implements Family {
 
     /// Replies with OK once the function has been told to stop.
     void functionKill(Call call) {
-        scripts.kill(true);
+        scriptRunner.kill(true);
         call.reply().ok();
     }
 

@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
 /// A library of functions that was loaded. Its functions share variables, so only one of them can run at a time.
 ///
 /// @param source the whole source text, including its first line
-/// @param functions the functions by lower-case name, in the order of their registration
-/// @param lock the lock that is held while a function runs; taken after slot locks, never before
-/// @param memory the heap memory that the library uses
-/// @param variables the variables that its functions share; guarded by `lock`
+/// @param functionsByName the functions by lower-case name, in the order of their registration
+/// @param executionLock the lock that is held while a function runs; taken after slot locks, never before
+/// @param memoryUsage the heap memory that the library uses
+/// @param capturedVariables the variables that its functions share; guarded by `lock`
 record FunctionLibrary(
         String name,
         LuaString source,
-        Map<String, Function> functions,
-        ReentrantLock lock,
-        LibraryMemory memory,
-        CapturedVariables variables) {
+        Map<String, Function> functionsByName,
+        ReentrantLock executionLock,
+        LibraryMemory memoryUsage,
+        CapturedVariables capturedVariables) {
     /// Takes the lock. The run can be killed or moved to a worker thread meanwhile, because the function that
     /// holds the lock may never end.
     void acquireLock(LuaRun run) {
         try {
-            while (!lock.tryLock(1, TimeUnit.MILLISECONDS)) {
+            while (!executionLock.tryLock(1, TimeUnit.MILLISECONDS)) {
                 run.checkpoint();
             }
         } catch (InterruptedException shuttingDown) {
@@ -43,16 +43,21 @@ record FunctionLibrary(
 
     /// The length of the longest name of a function.
     int longestFunctionNameLength() {
-        return functions.keySet().stream().mapToInt(String::length).max().orElse(0);
+        return functionsByName.keySet().stream().mapToInt(String::length).max().orElse(0);
     }
 
     /// A copy without code and variables, which can be listed and saved, but not called.
     FunctionLibrary sourceOnlyCopy() {
-        var entries = new LinkedHashMap<>(functions);
-        entries.replaceAll((_, function) -> new Function(
-                function.name, new HostFunction(_ -> {}), function.flags, function.description, function.history));
+        var functionStubs = new LinkedHashMap<>(functionsByName);
+        functionStubs.replaceAll((_, function) -> new Function(
+                function.name, new HostFunction(_ -> {}), function.flags, function.description, function.runHistory));
         return new FunctionLibrary(
-                name, source, entries, lock, memory.withoutFunctions(), new CapturedVariables(List.of()));
+                name,
+                source,
+                functionStubs,
+                executionLock,
+                memoryUsage.withoutFunctions(),
+                new CapturedVariables(List.of()));
     }
 
     /// @param description null if it has none
@@ -61,5 +66,5 @@ record FunctionLibrary(
             LuaFunction body,
             ScriptFlags flags,
             @Nullable LuaString description,
-            ScriptHistory history) {}
+            ScriptHistory runHistory) {}
 }

@@ -21,16 +21,17 @@ import org.jspecify.annotations.Nullable;
 /// The libraries that were loaded, and their functions by name. Read by any thread; changed by a thread that holds
 /// every slot's lock, except that any call of a function may unload a library.
 public final class Functions {
-    /// @param libraries in the order of their acceptance. Snapshots keep it, so that a library needs no more heap to
-    ///     load again than it had
-    private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> libraryByFunctionName) {}
+    /// @param librariesByName in the order of their acceptance. Snapshots keep it, so that a library needs no more
+    ///     heap to load again than it had
+    private record Loaded(
+            Map<String, FunctionLibrary> librariesByName, Map<String, FunctionLibrary> libraryByFunctionName) {}
 
     /// The heap memory that all libraries together may use. The rest of their share is for what they add until they
     /// are [measured again][#unmeasuredBytesMax()].
     static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax() / 5 * 4);
 
     /// Like [#HEAP_BYTES_MAX], with those from a master, whose commands need the rest.
-    static final long REPLICATED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+    static final long HEAP_BYTES_WHEN_REPLICATED_MAX = Runtime.getRuntime().maxMemory() / 4;
 
     /// Like [#HEAP_BYTES_MAX], while files are loaded: up to the first limit with functions, and then only as texts.
     static final long COMPILED_BYTES_AT_LOAD_MAX = Runtime.getRuntime().maxMemory() / 2;
@@ -53,7 +54,7 @@ public final class Functions {
 
     /// [#currentLibraries] if a reader has got it since the last change, so that the next change must copy it. A
     /// start adds thousands of libraries without a reader in between.
-    private volatile @Nullable Loaded snapshot;
+    private volatile @Nullable Loaded publishedSnapshot;
 
     /// The heap memory of all present libraries.
     @GuardedBy("this")
@@ -61,57 +62,59 @@ public final class Functions {
 
     /// The present libraries, which no change affects.
     private Loaded currentSnapshot() {
-        var loaded = snapshot;
+        var loaded = publishedSnapshot;
         return loaded == null ? publishSnapshot() : loaded;
     }
 
     private synchronized Loaded publishSnapshot() {
-        snapshot = currentLibraries;
+        publishedSnapshot = currentLibraries;
         return currentLibraries;
     }
 
     /// [#HEAP_BYTES_MAX], less the memory of removed libraries that calls on other threads still use.
     synchronized long heapBytesMax() {
-        pruneRemovedLibraries();
+        forgetRemovedLibrariesNotInUse();
         return HEAP_BYTES_MAX
                 - bytesOfRemovedLibrariesInUse.values().stream()
                         .mapToLong(Long::longValue)
                         .sum();
     }
 
-    private synchronized void pruneRemovedLibraries() {
+    private synchronized void forgetRemovedLibrariesNotInUse() {
         bytesOfRemovedLibrariesInUse.keySet().removeIf(lock -> !lock.isLocked() || lock.isHeldByCurrentThread());
     }
 
     /// The heap memory of all libraries after some have been added.
     ///
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
-    synchronized long heapBytesAfterAdding(List<FunctionLibrary> added, boolean replacesAll) {
+    synchronized long heapBytesAfterAdding(List<FunctionLibrary> addedLibraries, boolean replacesAll) {
         var byName = new HashMap<String, FunctionLibrary>();
-        added.forEach(library -> byName.put(library.name(), library));
+        addedLibraries.forEach(library -> byName.put(library.name(), library));
         return heapBytes(byName.values())
                 + (replacesAll ? 0 : totalHeapBytes - heapBytes(existingLibraries(byName.keySet())));
     }
 
     /// The present libraries that have one of these names.
     private synchronized List<FunctionLibrary> existingLibraries(Set<String> names) {
-        var libraries = currentLibraries.libraries;
+        var libraries = currentLibraries.librariesByName;
         return names.stream().map(libraries::get).filter(Objects::nonNull).toList();
     }
 
     /// Checks that a client's libraries cannot take the name of a function that a later start finds in a kept text.
     ///
     /// @throws CommandException if a library is kept without its functions, unless no added text is new
-    void requireNoClashWithSourceOnly(List<FunctionLibrary> added) {
-        var present = currentSnapshot().libraries;
-        var unknown = new HashMap<>(present);
-        unknown.values().removeIf(library -> !library.functions().isEmpty());
-        added.forEach(library -> unknown.remove(library.name()));
-        boolean hasNewText = added.stream()
-                .anyMatch(library -> !present.containsKey(library.name())
-                        || !present.get(library.name()).source().equals(library.source()));
-        if (hasNewText && !unknown.isEmpty()) {
-            throw CommandException.error("library " + Collections.min(unknown.keySet())
+    void requireNoClashWithSourceOnly(List<FunctionLibrary> addedLibraries) {
+        var currentByName = currentSnapshot().librariesByName;
+        var sourceOnlyLibraries = new HashMap<>(currentByName);
+        sourceOnlyLibraries
+                .values()
+                .removeIf(library -> !library.functionsByName().isEmpty());
+        addedLibraries.forEach(library -> sourceOnlyLibraries.remove(library.name()));
+        boolean hasNewSource = addedLibraries.stream()
+                .anyMatch(library -> !currentByName.containsKey(library.name())
+                        || !currentByName.get(library.name()).source().equals(library.source()));
+        if (hasNewSource && !sourceOnlyLibraries.isEmpty()) {
+            throw CommandException.error("library " + Collections.min(sourceOnlyLibraries.keySet())
                     + " had no room at the start: load it again, or use FUNCTION DELETE");
         }
     }
@@ -131,7 +134,7 @@ public final class Functions {
         return LIBRARY_OVERHEAD_BYTES
                 + library.name().length()
                 + library.source().length()
-                + library.memory().measuredBytes();
+                + library.memoryUsage().measuredBytes();
     }
 
     /// How much the calls of one library may allocate before its memory is measured again.
@@ -139,8 +142,8 @@ public final class Functions {
         return unmeasuredBytesMax(libraryCount());
     }
 
-    private static long unmeasuredBytesMax(int libraries) {
-        return Math.min(UNMEASURED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraries));
+    private static long unmeasuredBytesMax(int libraryCount) {
+        return Math.min(UNMEASURED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraryCount));
     }
 
     /// Called when the memory of a library was measured again. If the libraries use too much together, those that
@@ -150,8 +153,8 @@ public final class Functions {
         updateHeapAccount();
         long bytesMax = heapBytesMax();
         while (totalHeapBytes > bytesMax && totalGrowthBytes() > GROWTH_ALLOWANCE_BYTES) {
-            var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::growthBytes));
-            applyChange(List.of(largest.sourceOnlyCopy()), List.of(), true);
+            var mostGrownLibrary = Collections.max(libraries(), Comparator.comparingLong(Functions::growthBytes));
+            applyChange(List.of(mostGrownLibrary.sourceOnlyCopy()), List.of(), true);
         }
     }
 
@@ -160,11 +163,11 @@ public final class Functions {
     }
 
     private static long growthBytes(FunctionLibrary library) {
-        return library.memory().growthBytes();
+        return library.memoryUsage().growthSinceLoadBytes();
     }
 
     private synchronized void updateHeapAccount() {
-        int count = currentLibraries.libraries.size();
+        int count = currentLibraries.librariesByName.size();
         heapAccount.forceCharge(totalHeapBytes + count * unmeasuredBytesMax(count) - heapAccount.usedBytes());
     }
 
@@ -172,7 +175,7 @@ public final class Functions {
     ///
     /// @throws CommandException if a library of that name exists, or another one has a function of the same name
     synchronized void add(FunctionLibrary library, boolean mayReplace) {
-        if (!mayReplace && currentLibraries.libraries.containsKey(library.name())) {
+        if (!mayReplace && currentLibraries.librariesByName.containsKey(library.name())) {
             throw CommandException.error("Library '" + library.name() + "' already exists");
         }
         applyChange(List.of(library), List.of(), true);
@@ -184,52 +187,53 @@ public final class Functions {
     }
 
     synchronized void replaceAll(List<FunctionLibrary> libraries) {
-        applyChange(libraries, currentLibraries.libraries.keySet(), false);
+        applyChange(libraries, currentLibraries.librariesByName.keySet(), false);
     }
 
     /// Removes a library.
     ///
     /// @return whether it existed
     synchronized boolean remove(String name) {
-        boolean existed = currentLibraries.libraries.containsKey(name);
+        boolean existed = currentLibraries.librariesByName.containsKey(name);
         applyChange(List.of(), List.of(name), false);
         return existed;
     }
 
-    private synchronized void applyChange(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
-        var incoming = indexLibraries(added, mayReplace);
-        var outgoing = new HashSet<>(removed);
-        for (var name : incoming.libraries.keySet()) {
-            if (outgoing.add(name) && !mayReplace && currentLibraries.libraries.containsKey(name)) {
+    private synchronized void applyChange(
+            List<FunctionLibrary> addedLibraries, Collection<String> removedNames, boolean mayReplace) {
+        var incomingLibraries = indexLibraries(addedLibraries, mayReplace);
+        var outgoingNames = new HashSet<>(removedNames);
+        for (var name : incomingLibraries.librariesByName.keySet()) {
+            if (outgoingNames.add(name) && !mayReplace && currentLibraries.librariesByName.containsKey(name)) {
                 throw alreadyExistsError("Library", name);
             }
         }
-        for (var name : incoming.libraryByFunctionName.keySet()) {
+        for (var name : incomingLibraries.libraryByFunctionName.keySet()) {
             var owner = currentLibraries.libraryByFunctionName.get(name);
-            if (owner != null && !outgoing.contains(owner.name())) {
+            if (owner != null && !outgoingNames.contains(owner.name())) {
                 throw alreadyExistsError("Function", name);
             }
         }
-        if (snapshot != null) {
+        if (publishedSnapshot != null) {
             currentLibraries = new Loaded(
-                    new LinkedHashMap<>(currentLibraries.libraries),
+                    new LinkedHashMap<>(currentLibraries.librariesByName),
                     new HashMap<>(currentLibraries.libraryByFunctionName));
-            snapshot = null;
+            publishedSnapshot = null;
         }
-        existingLibraries(outgoing).forEach(this::unregisterLibrary);
-        currentLibraries.libraries.putAll(incoming.libraries);
-        currentLibraries.libraryByFunctionName.putAll(incoming.libraryByFunctionName);
-        totalHeapBytes += heapBytes(incoming.libraries.values());
-        pruneRemovedLibraries();
+        existingLibraries(outgoingNames).forEach(this::unregisterLibrary);
+        currentLibraries.librariesByName.putAll(incomingLibraries.librariesByName);
+        currentLibraries.libraryByFunctionName.putAll(incomingLibraries.libraryByFunctionName);
+        totalHeapBytes += heapBytes(incomingLibraries.librariesByName.values());
+        forgetRemovedLibrariesNotInUse();
         updateHeapAccount();
     }
 
     private synchronized void unregisterLibrary(FunctionLibrary library) {
-        currentLibraries.libraries.remove(library.name());
-        library.functions().keySet().forEach(currentLibraries.libraryByFunctionName::remove);
+        currentLibraries.librariesByName.remove(library.name());
+        library.functionsByName().keySet().forEach(currentLibraries.libraryByFunctionName::remove);
         totalHeapBytes -= heapBytes(library);
-        if (library.lock().isLocked()) {
-            bytesOfRemovedLibrariesInUse.merge(library.lock(), heapBytes(library), Math::max);
+        if (library.executionLock().isLocked()) {
+            bytesOfRemovedLibrariesInUse.merge(library.executionLock(), heapBytes(library), Math::max);
         }
     }
 
@@ -241,23 +245,23 @@ public final class Functions {
     }
 
     /// @param mayReplace whether a library may replace an earlier one in the list
-    private static Loaded indexLibraries(List<FunctionLibrary> added, boolean mayReplace) {
+    private static Loaded indexLibraries(List<FunctionLibrary> addedLibraries, boolean mayReplace) {
         var libraries = new LinkedHashMap<String, FunctionLibrary>();
-        for (var library : added) {
+        for (var library : addedLibraries) {
             if (libraries.remove(library.name()) != null && !mayReplace) {
                 throw alreadyExistsError("Library", library.name());
             }
             libraries.put(library.name(), library);
         }
-        var byFunction = new LinkedHashMap<String, FunctionLibrary>();
+        var libraryByFunctionName = new LinkedHashMap<String, FunctionLibrary>();
         for (var library : libraries.values()) {
-            for (var name : library.functions().keySet()) {
-                if (byFunction.put(name, library) != null) {
+            for (var name : library.functionsByName().keySet()) {
+                if (libraryByFunctionName.put(name, library) != null) {
                     throw alreadyExistsError("Function", name);
                 }
             }
         }
-        return new Loaded(libraries, byFunction);
+        return new Loaded(libraries, libraryByFunctionName);
     }
 
     private static CommandException alreadyExistsError(String kind, String name) {
@@ -269,13 +273,13 @@ public final class Functions {
     }
 
     Collection<FunctionLibrary> libraries() {
-        return currentSnapshot().libraries.values();
+        return currentSnapshot().librariesByName.values();
     }
 
     /// Whether the library has not been deleted, replaced or unloaded.
     boolean contains(FunctionLibrary library) {
-        var present = currentSnapshot().libraries.get(library.name());
-        return present != null && present.memory() == library.memory();
+        var currentLibrary = currentSnapshot().librariesByName.get(library.name());
+        return currentLibrary != null && currentLibrary.memoryUsage() == library.memoryUsage();
     }
 
     /// The library that contains a function, by the function's name in any case; null if there is none.
@@ -289,7 +293,7 @@ public final class Functions {
     }
 
     public int libraryCount() {
-        return currentSnapshot().libraries.size();
+        return currentSnapshot().librariesByName.size();
     }
 
     /// The total size of the [#librarySources()].
@@ -302,7 +306,7 @@ public final class Functions {
     /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They
     /// must not be changed.
     public List<byte[]> librarySources() {
-        return currentSnapshot().libraries.values().stream()
+        return currentSnapshot().librariesByName.values().stream()
                 .map(library -> library.source().bytes())
                 .toList();
     }

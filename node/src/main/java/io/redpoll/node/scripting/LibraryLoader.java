@@ -37,20 +37,21 @@ final class LibraryLoader {
     static final long MIGRATION_LOAD_TIMEOUT_MS = 20 * LOAD_TIMEOUT_MS;
 
     /// More than the heap, because a table may take only a fifth of what a run counts for it.
-    private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
+    private static final long REPLAYED_MEMORY_BYTES_MAX =
+            5 * Runtime.getRuntime().maxMemory();
 
     /// The approximate heap memory of a function's entry, without its texts and its code.
     private static final int FUNCTION_OVERHEAD_BYTES = 400;
 
     private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9_]+");
-    private static final String INVALID_NAME_MESSAGE =
+    private static final String INVALID_NAME_MESSAGE_SUFFIX =
             " can only contain letters, numbers, or underscores(_) and must be at least one character long";
     private static final String REGISTER_FUNCTION_NAME = "redis.register_function";
 
-    private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
+    private final Map<String, FunctionLibrary.Function> registeredFunctions = new LinkedHashMap<>();
 
     /// Whether another server, or this one before a restart, has accepted the library.
-    private final boolean wasAlreadyAccepted;
+    private final boolean isReplicatedOrReplayed;
 
     /// Null without a time limit.
     private final @Nullable ScheduledExecutorService timeoutTimer;
@@ -60,8 +61,8 @@ final class LibraryLoader {
     /// The heap memory of the registered functions' entries, with their names and descriptions.
     private long functionMetadataBytes;
 
-    private LibraryLoader(boolean wasAlreadyAccepted, @Nullable ScheduledExecutorService timeoutTimer) {
-        this.wasAlreadyAccepted = wasAlreadyAccepted;
+    private LibraryLoader(boolean isReplicatedOrReplayed, @Nullable ScheduledExecutorService timeoutTimer) {
+        this.isReplicatedOrReplayed = isReplicatedOrReplayed;
         this.timeoutTimer = timeoutTimer;
     }
 
@@ -70,20 +71,22 @@ final class LibraryLoader {
     ///
     /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH_MEMORY] if the heap
     ///     is full
-    static FunctionLibrary loadAlreadyAccepted(LuaString text, ScriptEngine engine) {
-        return new LibraryLoader(true, null).load(text, engine, ACCEPTED_BYTES_MAX);
+    static FunctionLibrary loadReplicatedOrReplayed(LuaString source, ScriptEngine engine) {
+        return new LibraryLoader(true, null).load(source, engine, REPLAYED_MEMORY_BYTES_MAX);
     }
 
-    /// Like [#loadAlreadyAccepted], with a generous time limit, because a slot migration can be refused.
-    static FunctionLibrary loadFromMigration(LuaString text, ScriptEngine engine, ScheduledExecutorService timer) {
-        return new LibraryLoader(true, timer).load(text, engine, ACCEPTED_BYTES_MAX);
+    /// Like [#loadReplicatedOrReplayed], with a generous time limit, because a slot migration can be refused.
+    static FunctionLibrary loadFromMigration(LuaString source, ScriptEngine engine, ScheduledExecutorService timer) {
+        return new LibraryLoader(true, timer).load(source, engine, REPLAYED_MEMORY_BYTES_MAX);
     }
 
-    /// Like [#loadAlreadyAccepted], but if the heap is full, the result has no functions and only keeps the text.
-    static FunctionLibrary loadOrKeepSourceOnly(LuaString text, ScriptEngine engine, Functions existing) {
+    /// Like [#loadReplicatedOrReplayed], but if the heap is full, the result has no functions and only keeps the
+    /// text.
+    static FunctionLibrary loadOrKeepSourceOnly(LuaString source, ScriptEngine engine, Functions existingFunctions) {
         try {
-            var library = loadAlreadyAccepted(text, engine);
-            if (existing.heapBytesAfterAdding(List.of(library), false) <= Functions.COMPILED_BYTES_AT_LOAD_MAX) {
+            var library = loadReplicatedOrReplayed(source, engine);
+            if (existingFunctions.heapBytesAfterAdding(List.of(library), false)
+                    <= Functions.COMPILED_BYTES_AT_LOAD_MAX) {
                 return library;
             }
         } catch (CommandException e) {
@@ -93,46 +96,47 @@ final class LibraryLoader {
         }
         LOG.warning("The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
                 + " functions until you load it again, or restart with more memory");
-        return sourceOnlyLibrary(text);
+        return sourceOnlyLibrary(source);
     }
 
     /// @param timer stops the library's code if loading takes too long
     /// @throws CommandException if the text is not a library
-    static FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax, ScheduledExecutorService timer) {
-        return new LibraryLoader(false, timer).load(text, engine, memoryMax);
+    static FunctionLibrary load(
+            LuaString source, ScriptEngine engine, long memoryBytesMax, ScheduledExecutorService timer) {
+        return new LibraryLoader(false, timer).load(source, engine, memoryBytesMax);
     }
 
     static CommandException timeoutError() {
         return CommandException.error("Error registering functions: FUNCTION LOAD timeout");
     }
 
-    private static FunctionLibrary sourceOnlyLibrary(LuaString text) {
+    private static FunctionLibrary sourceOnlyLibrary(LuaString source) {
         return new FunctionLibrary(
-                parseLibraryName(text, firstLineEnd(text)),
-                text,
+                parseLibraryName(source, firstLineEnd(source)),
+                source,
                 Map.of(),
                 new ReentrantLock(),
                 new LibraryMemory(List.of(), 0),
                 new CapturedVariables(List.of()));
     }
 
-    private static int firstLineEnd(LuaString text) {
-        int end = 0;
-        while (end < text.length() && text.byteAt(end) != '\n') {
-            end++;
+    private static int firstLineEnd(LuaString source) {
+        int firstLineEnd = 0;
+        while (firstLineEnd < source.length() && source.byteAt(firstLineEnd) != '\n') {
+            firstLineEnd++;
         }
-        if (end > Slice.TEXT_BYTES_MAX) {
+        if (firstLineEnd > Slice.TEXT_BYTES_MAX) {
             throw CommandException.error("Invalid library metadata");
         }
-        return end;
+        return firstLineEnd;
     }
 
-    private static String parseLibraryName(LuaString text, int end) {
-        var line = text.substring(0, end).toString();
+    private static String parseLibraryName(LuaString source, int firstLineEnd) {
+        var line = source.substring(0, firstLineEnd).toString();
         if (!line.startsWith("#!")) {
             throw CommandException.error("Missing library metadata");
         }
-        if (end == text.length()) {
+        if (firstLineEnd == source.length()) {
             throw CommandException.error("Invalid library metadata");
         }
         var words = List.of(line.stripTrailing().split("[ \t\r]+", ScriptFlags.SHEBANG_WORDS_MAX));
@@ -150,7 +154,7 @@ final class LibraryLoader {
             throw CommandException.error("Library name was not given");
         }
         if (!NAME_PATTERN.matcher(name).matches()) {
-            throw CommandException.error("Library names" + INVALID_NAME_MESSAGE);
+            throw CommandException.error("Library names" + INVALID_NAME_MESSAGE_SUFFIX);
         }
         var engine = words.getFirst().substring("#!".length());
         if (!engine.equalsIgnoreCase("lua")) {
@@ -164,53 +168,56 @@ final class LibraryLoader {
         return isQuoted ? word.substring(1, word.length() - 1) : word;
     }
 
-    private FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax) {
-        if (wasAlreadyAccepted) {
-            AcceptedCodeQuota.requireHeapRoom(text.length());
+    private FunctionLibrary load(LuaString source, ScriptEngine engine, long memoryBytesMax) {
+        if (isReplicatedOrReplayed) {
+            AcceptedCodeQuota.requireHeapRoom(source.length());
         }
-        int bodyStart = firstLineEnd(text);
-        var name = parseLibraryName(text, bodyStart);
+        int bodyStart = firstLineEnd(source);
+        var name = parseLibraryName(source, bodyStart);
         LuaCode code;
         try {
-            code = ScriptQuota.compile(text.substring(bodyStart, text.length()), "@user_function", wasAlreadyAccepted);
+            code = ScriptQuota.compile(
+                    source.substring(bodyStart, source.length()), "@user_function", isReplicatedOrReplayed);
         } catch (LuaSyntaxError error) {
             throw CommandException.error("Error compiling function: " + error.text());
         }
-        var run = engine.newLibraryLoadRun(memoryMax, new HostFunction(this::registerFunction));
-        var accepted = new AcceptedCodeQuota();
-        if (wasAlreadyAccepted) {
-            run.setQuota(accepted, 0);
+        var run = engine.newLibraryLoadRun(memoryBytesMax, new HostFunction(this::registerFunction));
+        var replayQuota = new AcceptedCodeQuota();
+        if (isReplicatedOrReplayed) {
+            run.setQuota(replayQuota, 0);
         } else {
-            engine.quota.applyTo(run);
+            engine.memoryQuota.applyTo(run);
         }
-        long limitMs = wasAlreadyAccepted ? MIGRATION_LOAD_TIMEOUT_MS : LOAD_TIMEOUT_MS;
-        var end = timeoutTimer == null ? null : timeoutTimer.schedule(run::stop, limitMs, TimeUnit.MILLISECONDS);
+        long timeoutMs = isReplicatedOrReplayed ? MIGRATION_LOAD_TIMEOUT_MS : LOAD_TIMEOUT_MS;
+        var timeoutTask =
+                timeoutTimer == null ? null : timeoutTimer.schedule(run::stop, timeoutMs, TimeUnit.MILLISECONDS);
         try {
             code.execute(run);
         } catch (LuaError error) {
-            if (accepted.hasRefusedAllocation()) {
+            if (replayQuota.hasRefusedAllocation()) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             throw CommandException.ofLatin1("ERR Error registering functions: " + ScriptEngine.errorMessage(error));
         } catch (LuaStopped stopped) {
             throw timeoutError();
         } finally {
-            if (end != null) {
-                end.cancel(false);
+            if (timeoutTask != null) {
+                timeoutTask.cancel(false);
             }
-            engine.quota.releaseAll();
-            accepted.releaseAll();
+            engine.memoryQuota.releaseAll();
+            replayQuota.releaseAll();
             acceptsRegistrations = false;
         }
-        if (functions.isEmpty()) {
+        if (registeredFunctions.isEmpty()) {
             throw CommandException.error("No functions registered");
         }
-        var bodies =
-                functions.values().stream().map(FunctionLibrary.Function::body).toList();
+        var bodies = registeredFunctions.values().stream()
+                .map(FunctionLibrary.Function::body)
+                .toList();
         return new FunctionLibrary(
                 name,
-                text,
-                functions,
+                source,
+                registeredFunctions,
                 new ReentrantLock(),
                 new LibraryMemory(bodies, functionMetadataBytes),
                 new CapturedVariables(bodies));
@@ -225,9 +232,9 @@ final class LibraryLoader {
         }
         var function = call.argumentCount() == 1 ? parseNamedArguments(call) : parsePositionalArguments(call);
         if (!NAME_PATTERN.matcher(function.name()).matches()) {
-            throw luaError(call, "Library names" + INVALID_NAME_MESSAGE); // the same words as in Redis
+            throw luaError(call, "Library names" + INVALID_NAME_MESSAGE_SUFFIX); // the same words as in Redis
         }
-        if (functions.putIfAbsent(Ascii.toLowerCase(function.name()), function) != null) {
+        if (registeredFunctions.putIfAbsent(Ascii.toLowerCase(function.name()), function) != null) {
             throw luaError(call, "Function already exists in the library");
         }
     }
@@ -244,7 +251,7 @@ final class LibraryLoader {
     }
 
     private FunctionLibrary.Function parseNamedArguments(HostCall call) {
-        if (!(call.at(1) instanceof LuaTable given)) {
+        if (!(call.at(1) instanceof LuaTable namedArguments)) {
             throw luaError(
                     call,
                     "calling " + REGISTER_FUNCTION_NAME
@@ -254,11 +261,11 @@ final class LibraryLoader {
         @Nullable LuaString description = null;
         @Nullable LuaFunction body = null;
         var flags = ScriptFlags.DECLARED_WITHOUT_FLAGS;
-        for (int slot = given.nextOccupiedSlot(-1); slot >= 0; slot = given.nextOccupiedSlot(slot)) {
-            if (!(given.keyAt(slot) instanceof LuaString key)) {
+        for (int slot = namedArguments.nextOccupiedSlot(-1); slot >= 0; slot = namedArguments.nextOccupiedSlot(slot)) {
+            if (!(namedArguments.keyAt(slot) instanceof LuaString key)) {
                 throw luaError(call, "named argument key given to " + REGISTER_FUNCTION_NAME + " is not a string");
             }
-            var value = given.valueAt(slot);
+            var value = namedArguments.valueAt(slot);
             switch (ScriptEngine.toLatin1(key)) {
                 case "function_name" -> name = requireString(call, key, value);
                 case "description" -> description = requireString(call, key, value);
@@ -286,7 +293,7 @@ final class LibraryLoader {
             HostCall call, LuaString name, LuaFunction body, ScriptFlags flags, @Nullable LuaString description) {
         // A name is also kept in lower case. Decoding it as UTF-8 could take four times its size.
         long bytes = FUNCTION_OVERHEAD_BYTES + 2L * name.length() + (description == null ? 0 : description.length());
-        if (!wasAlreadyAccepted && functionMetadataBytes + bytes > Functions.HEAP_BYTES_MAX) {
+        if (!isReplicatedOrReplayed && functionMetadataBytes + bytes > Functions.HEAP_BYTES_MAX) {
             throw luaError(call, "the functions' names and descriptions take too much memory");
         }
         call.run().retainFunction(body, bytes);

@@ -8,25 +8,25 @@ import java.util.List;
 /// Changed by the thread that holds the library's lock; any thread may read it.
 final class LibraryMemory {
     private final long functionMetadataBytes;
-    private final long initialBytes;
+    private final long bytesAfterLoad;
     private final List<LuaFunction> functions;
-    private long bytesSinceMeasurement;
+    private long allocatedBytesSinceMeasured;
     private volatile long measuredBytes;
 
     /// @param functionMetadataBytes the memory of the functions' names and descriptions
     LibraryMemory(List<LuaFunction> functions, long functionMetadataBytes) {
         this.functions = functions;
         this.functionMetadataBytes = functionMetadataBytes;
-        this.initialBytes =
-                functionMetadataBytes + LuaRun.reachableBytesOf(functions, Functions.REPLICATED_HEAP_BYTES_MAX);
-        this.measuredBytes = initialBytes;
+        this.bytesAfterLoad =
+                functionMetadataBytes + LuaRun.reachableBytesOf(functions, Functions.HEAP_BYTES_WHEN_REPLICATED_MAX);
+        this.measuredBytes = bytesAfterLoad;
     }
 
-    private LibraryMemory(long functionMetadataBytes, long initialBytes) {
+    private LibraryMemory(long functionMetadataBytes, long bytesAfterLoad) {
         this.functions = List.of();
         this.functionMetadataBytes = functionMetadataBytes;
-        this.initialBytes = initialBytes;
-        this.measuredBytes = initialBytes;
+        this.bytesAfterLoad = bytesAfterLoad;
+        this.measuredBytes = bytesAfterLoad;
     }
 
     /// Whether the library was [unloaded][FunctionLibrary#sourceOnlyCopy()].
@@ -36,7 +36,7 @@ final class LibraryMemory {
 
     /// The memory that still counts if the library is unloaded.
     LibraryMemory withoutFunctions() {
-        return new LibraryMemory(functionMetadataBytes, initialBytes);
+        return new LibraryMemory(functionMetadataBytes, bytesAfterLoad);
     }
 
     /// The result of the last measurement, but at least the size after loading: a replica or a restart needs that
@@ -46,8 +46,8 @@ final class LibraryMemory {
     }
 
     /// The part of [#measuredBytes()] that calls have added.
-    long growthBytes() {
-        return measuredBytes - initialBytes;
+    long growthSinceLoadBytes() {
+        return measuredBytes - bytesAfterLoad;
     }
 
     /// Called before a function runs. It could otherwise hide memory in variables that only other functions reach.
@@ -60,15 +60,15 @@ final class LibraryMemory {
     /// @param allocatedBytes the memory of the run and of its arguments
     /// @param unmeasuredBytesMax how much its calls may allocate, including garbage, before it is measured again
     /// @return whether the memory was measured again
-    boolean recordCall(long allocatedBytes, long unmeasuredBytesMax) {
-        bytesSinceMeasurement += allocatedBytes;
-        if (bytesSinceMeasurement <= unmeasuredBytesMax) {
+    boolean recordCallAndRemeasureIfDue(long allocatedBytes, long unmeasuredBytesMax) {
+        allocatedBytesSinceMeasured += allocatedBytes;
+        if (allocatedBytesSinceMeasured <= unmeasuredBytesMax) {
             return false;
         }
-        bytesSinceMeasurement = 0;
+        allocatedBytesSinceMeasured = 0;
         measuredBytes = Math.max(
-                initialBytes,
-                functionMetadataBytes + LuaRun.reachableBytesOf(functions, initialBytes + Functions.HEAP_BYTES_MAX));
+                bytesAfterLoad,
+                functionMetadataBytes + LuaRun.reachableBytesOf(functions, bytesAfterLoad + Functions.HEAP_BYTES_MAX));
         return true;
     }
 }

@@ -7,11 +7,11 @@ import java.util.List;
 
 /// Connects the [Functions] with snapshots.
 public final class LibraryStorage implements StoredLibraries {
-    private final Scripts scripts;
+    private final Scripts scriptRunner;
     private final Functions functions;
 
-    public LibraryStorage(Scripts scripts, Functions functions) {
-        this.scripts = scripts;
+    public LibraryStorage(Scripts scriptRunner, Functions functions) {
+        this.scriptRunner = scriptRunner;
         this.functions = functions;
     }
 
@@ -26,8 +26,9 @@ public final class LibraryStorage implements StoredLibraries {
     }
 
     @Override
-    public void restore(byte[] text) {
-        var library = LibraryLoader.loadOrKeepSourceOnly(LuaString.wrap(text), scripts.engine(), functions);
+    public void restore(byte[] librarySource) {
+        var library =
+                LibraryLoader.loadOrKeepSourceOnly(LuaString.wrap(librarySource), scriptRunner.engine(), functions);
         Functions.requireWithinHeapLimit(
                 functions.heapBytesAfterAdding(List.of(library), false), Functions.HEAP_BYTES_AT_LOAD_MAX);
         functions.add(library, true);
@@ -36,17 +37,17 @@ public final class LibraryStorage implements StoredLibraries {
     @Override
     public boolean hasUncompiledLibrary() {
         return functions.libraries().stream()
-                .anyMatch(library -> library.functions().isEmpty());
+                .anyMatch(library -> library.functionsByName().isEmpty());
     }
 
     @Override
     public Runnable prepareReplacement(List<byte[]> texts) {
         var libraries = new ArrayList<FunctionLibrary>();
         long heapBytes = 0;
-        for (var text : texts) {
-            libraries.add(LibraryLoader.loadAlreadyAccepted(LuaString.wrap(text), scripts.engine()));
+        for (var librarySource : texts) {
+            libraries.add(LibraryLoader.loadReplicatedOrReplayed(LuaString.wrap(librarySource), scriptRunner.engine()));
             heapBytes += Functions.heapBytes(libraries.getLast());
-            Functions.requireWithinHeapLimit(heapBytes, Functions.REPLICATED_HEAP_BYTES_MAX);
+            Functions.requireWithinHeapLimit(heapBytes, Functions.HEAP_BYTES_WHEN_REPLICATED_MAX);
         }
         Functions.requireDistinctNames(libraries);
         return () -> functions.replaceAll(libraries);

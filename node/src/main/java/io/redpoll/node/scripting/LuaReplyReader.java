@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// were written by this node, so only the number of values is checked. Used by one thread.
 final class LuaReplyReader {
     private static final LuaString STATUS_OK = LuaString.of("OK");
-    private static final LuaString IGNORE_ERROR_STATS = LuaString.of("ignore_error_stats_update");
+    private static final LuaString IGNORE_ERROR_STATS_FIELD = LuaString.of("ignore_error_stats_update");
     /// the length of `txt:`
     private static final int VERBATIM_PREFIX_BYTES = 4;
 
@@ -57,9 +57,10 @@ final class LuaReplyReader {
         if (nextAddress >= endAddress) {
             throw new IllegalStateException("a reply has fewer values than it announces");
         }
-        byte kind = Memory.getByte(nextAddress++);
-        accountHeapBytes(run, VALUE_OVERHEAD_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_OVERHEAD_BYTES));
-        return switch (kind) {
+        byte respTypeByte = Memory.getByte(nextAddress++);
+        accountHeapBytes(
+                run, VALUE_OVERHEAD_BYTES + (respTypeByte == '$' || respTypeByte == ':' ? 0 : TABLE_OVERHEAD_BYTES));
+        return switch (respTypeByte) {
             case '+' -> tableWithField(run, OK, readLine(run));
             case '-' -> errorTable(run, readLine(run));
             case ':' -> (double) readInteger();
@@ -76,7 +77,7 @@ final class LuaReplyReader {
                 yield readValue(run);
             }
             case '~' -> readSet(run);
-            default -> throw new IllegalStateException("a reply begins with " + kind);
+            default -> throw new IllegalStateException("a reply begins with " + respTypeByte);
         };
     }
 
@@ -90,44 +91,44 @@ final class LuaReplyReader {
     static LuaTable errorTable(LuaRun run, LuaString text) {
         var table = new LuaTable(run, 0, 2);
         table.put(run, ERR, text);
-        table.put(run, IGNORE_ERROR_STATS, true);
+        table.put(run, IGNORE_ERROR_STATS_FIELD, true);
         return table;
     }
 
     private LuaString readLine(LuaRun run) {
-        long from = nextAddress;
+        long startAddress = nextAddress;
         while (Memory.getByte(nextAddress) != '\r') {
             nextAddress++;
         }
-        int length = (int) (nextAddress - from);
+        int length = (int) (nextAddress - startAddress);
         nextAddress += 2;
-        if (length == 2 && Memory.getByte(from) == 'O' && Memory.getByte(from + 1) == 'K') {
+        if (length == 2 && Memory.getByte(startAddress) == 'O' && Memory.getByte(startAddress + 1) == 'K') {
             return STATUS_OK;
         }
-        return copyString(run, from, length);
+        return copyString(run, startAddress, length);
     }
 
-    private LuaString copyString(LuaRun run, long from, int length) {
+    private LuaString copyString(LuaRun run, long startAddress, int length) {
         run.charge(VALUE_OVERHEAD_BYTES + (long) length);
         accountHeapBytes(run, length);
         var bytes = new byte[length];
-        Memory.copy(from, bytes, 0, length);
+        Memory.copy(startAddress, bytes, 0, length);
         return LuaString.wrap(bytes);
     }
 
     private double readDouble() {
-        long from = nextAddress;
+        long startAddress = nextAddress;
         while (Memory.getByte(nextAddress) != '\r') {
             nextAddress++;
         }
-        int length = (int) (nextAddress - from);
+        int length = (int) (nextAddress - startAddress);
         nextAddress += 2;
-        return Doubles.parse(from, length);
+        return Doubles.parse(startAddress, length);
     }
 
     private long readInteger() {
-        boolean negative = Memory.getByte(nextAddress) == '-';
-        if (negative) {
+        boolean isNegative = Memory.getByte(nextAddress) == '-';
+        if (isNegative) {
             nextAddress++;
         }
         long value = 0;
@@ -136,7 +137,7 @@ final class LuaReplyReader {
             value = value * 10 - (digit - '0');
         }
         nextAddress += 2;
-        return negative ? value : -value;
+        return isNegative ? value : -value;
     }
 
     private Object readBulk(LuaRun run) {

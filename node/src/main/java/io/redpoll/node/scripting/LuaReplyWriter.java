@@ -22,17 +22,17 @@ import org.jspecify.annotations.Nullable;
 /// conversion").
 final class LuaReplyWriter {
     /// The limit for nested tables. In Redis, the C stack limits them to about the same depth.
-    private static final int DEPTH_MAX = 1_000;
+    private static final int NESTING_DEPTH_MAX = 1_000;
 
     private final LuaRun run;
     private final RespWriter reply;
     /// The protocol that the script chose by `redis.setresp`. In protocol 2, false becomes nil and true becomes 1.
-    private final int scriptProtocol;
+    private final int scriptRespVersion;
 
-    LuaReplyWriter(LuaRun run, RespWriter reply, int scriptProtocol) {
+    LuaReplyWriter(LuaRun run, RespWriter reply, int scriptRespVersion) {
         this.run = run;
         this.reply = reply;
-        this.scriptProtocol = scriptProtocol;
+        this.scriptRespVersion = scriptRespVersion;
     }
 
     void write(@Nullable Object value) {
@@ -43,7 +43,7 @@ final class LuaReplyWriter {
     ///     because the result may contain the same tables many times.
     private void write(@Nullable Object value, int depth) {
         run.checkpoint();
-        if (depth > DEPTH_MAX) {
+        if (depth > NESTING_DEPTH_MAX) {
             reply.error("ERR reached lua stack limit");
             return;
         }
@@ -56,10 +56,10 @@ final class LuaReplyWriter {
         }
     }
 
-    private void writeBoolean(boolean flag) {
-        if (scriptProtocol >= 3) {
-            reply.bool(flag);
-        } else if (flag) {
+    private void writeBoolean(boolean value) {
+        if (scriptRespVersion >= 3) {
+            reply.bool(value);
+        } else if (value) {
             reply.integer(1);
         } else {
             reply.nil();

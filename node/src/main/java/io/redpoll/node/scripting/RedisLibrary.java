@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// So they have no state: they find the caller and its buffers through [RunningScript].
 final class RedisLibrary {
     private static final Logger LOG = Logger.getLogger(RedisLibrary.class.getName());
-    private static final LuaString ERR = LuaString.of("err");
-    private static final LuaString OK = LuaString.of("ok");
+    private static final LuaString ERR_FIELD = LuaString.of("err");
+    private static final LuaString OK_FIELD = LuaString.of("ok");
     private static final int LOG_DEBUG = 0;
     private static final int LOG_WARNING = 3;
     private static final int LOGGED_CHARACTERS_MAX = 16 * 1024;
@@ -35,7 +35,7 @@ final class RedisLibrary {
 
     private RedisLibrary() {}
 
-    static LuaTable createTable(LuaRun run, String version) {
+    static LuaTable createTable(LuaRun run, String redisVersion) {
         var table = new LuaTable(run, 0, 32);
         addFunction(run, table, "call", RedisLibrary::call);
         addFunction(run, table, "pcall", RedisLibrary::pcall);
@@ -58,33 +58,34 @@ final class RedisLibrary {
         table.put(run, "LOG_VERBOSE", 1.0);
         table.put(run, "LOG_NOTICE", 2.0);
         table.put(run, "LOG_WARNING", (double) LOG_WARNING);
-        table.put(run, "REDIS_VERSION", LuaString.of(version));
-        table.put(run, "REDIS_VERSION_NUM", (double) versionNumber(version));
+        table.put(run, "REDIS_VERSION", LuaString.of(redisVersion));
+        table.put(run, "REDIS_VERSION_NUM", (double) versionNumber(redisVersion));
         return table;
     }
 
     /// The table for a library that is being loaded.
     ///
-    /// @param register `redis.register_function`
-    static LuaTable createTableForLibraryLoad(LuaRun run, LuaTable redis, HostFunction register) {
+    /// @param registerFunction `redis.register_function`
+    static LuaTable createTableForLibraryLoad(LuaRun run, LuaTable redisTable, HostFunction registerFunction) {
         var table = new LuaTable(run, 0, 16);
-        for (int slot = redis.nextOccupiedSlot(-1); slot >= 0; slot = redis.nextOccupiedSlot(slot)) {
-            if (redis.valueAt(slot) instanceof HostFunction) {
+        for (int slot = redisTable.nextOccupiedSlot(-1); slot >= 0; slot = redisTable.nextOccupiedSlot(slot)) {
+            if (redisTable.valueAt(slot) instanceof HostFunction) {
                 continue;
             }
-            table.put(run, redis.keyAt(slot), redis.valueAt(slot));
+            table.put(run, redisTable.keyAt(slot), redisTable.valueAt(slot));
         }
         for (var name : new String[] {"error_reply", "status_reply", "sha1hex"}) {
-            table.put(run, name, redis.get(LuaString.of(name)));
+            table.put(run, name, redisTable.get(LuaString.of(name)));
         }
-        var calls = new AtomicLong();
+        var logCallCount = new AtomicLong();
         // A function of the library may keep this one, and call it after the load.
         addFunction(
                 run,
                 table,
                 "log",
-                call -> log(call, call.run().isRepeatable() && calls.incrementAndGet() > LOG_LINES_DURING_LOAD_MAX));
-        table.put(run, "register_function", register);
+                call -> log(
+                        call, call.run().isRepeatable() && logCallCount.incrementAndGet() > LOG_LINES_DURING_LOAD_MAX));
+        table.put(run, "register_function", registerFunction);
         return table;
     }
 
@@ -93,9 +94,9 @@ final class RedisLibrary {
     }
 
     /// `7.2.4` as 0x00070204.
-    private static int versionNumber(String version) {
+    private static int versionNumber(String redisVersion) {
         int number = 0;
-        for (var part : version.split("\\.", -1)) {
+        for (var part : redisVersion.split("\\.", -1)) {
             number = number << 8 | Integer.parseInt(part);
         }
         return number;
@@ -103,7 +104,7 @@ final class RedisLibrary {
 
     private static void call(HostCall call) {
         var reply = executeCommand(call);
-        if (reply instanceof LuaTable table && table.get(ERR) != null) {
+        if (reply instanceof LuaTable table && table.get(ERR_FIELD) != null) {
             throw new LuaError(table);
         }
         call.push(reply);
@@ -115,8 +116,8 @@ final class RedisLibrary {
 
     private static @Nullable Object executeCommand(HostCall call) {
         var run = call.run();
-        var running = RunningScript.of(run);
-        var arguments = running.engine.arguments;
+        var runningScript = RunningScript.of(run);
+        var arguments = runningScript.engine.commandArguments;
         int count = call.argumentCount();
         if (count == 0) {
             return errorTable(run, "Please specify at least one argument for this redis lib call");
@@ -125,8 +126,8 @@ final class RedisLibrary {
             if (!arguments.tryCopyFrom(call)) {
                 return errorTable(run, "Lua redis lib command arguments must be strings or integers");
             }
-            running.calls.run(arguments.slices(), count);
-            return running.engine.replyReader.read(run, running.calls.commandReply());
+            runningScript.redisCalls.run(arguments.argumentSlices(), count);
+            return runningScript.engine.replyReader.read(run, runningScript.redisCalls.commandReply());
         } catch (CommandException e) {
             return LuaReplyReader.errorTable(run, run.newString(e.wireBytes()));
         } finally {
@@ -136,7 +137,7 @@ final class RedisLibrary {
 
     private static LuaTable errorTable(LuaRun run, String message) {
         var table = new LuaTable(run, 0, 1);
-        table.put(run, ERR, run.newString("ERR " + message));
+        table.put(run, ERR_FIELD, run.newString("ERR " + message));
         return table;
     }
 
@@ -166,15 +167,15 @@ final class RedisLibrary {
     }
 
     private static String joinLogMessage(HostCall call) {
-        var words = new StringBuilder();
-        for (int i = 2; i <= call.argumentCount() && words.length() < LOGGED_CHARACTERS_MAX; i++) {
+        var message = new StringBuilder();
+        for (int i = 2; i <= call.argumentCount() && message.length() < LOGGED_CHARACTERS_MAX; i++) {
             var word = LuaNumbers.asString(call.at(i));
             if (word != null) {
-                int shownLength = Math.min(word.length(), LOGGED_CHARACTERS_MAX - words.length());
-                words.append(words.isEmpty() ? "" : " ").append(word.substring(0, shownLength));
+                int shownLength = Math.min(word.length(), LOGGED_CHARACTERS_MAX - message.length());
+                message.append(message.isEmpty() ? "" : " ").append(word.substring(0, shownLength));
             }
         }
-        return words.toString();
+        return message.toString();
     }
 
     private static void sha1hex(HostCall call) {
@@ -198,7 +199,7 @@ final class RedisLibrary {
         }
         var table = new LuaTable(call.run(), 0, 1);
         text = text.indexOf(' ') < 0 ? "ERR " + text : text;
-        table.put(call.run(), ERR, call.run().newString(text.getBytes(StandardCharsets.ISO_8859_1)));
+        table.put(call.run(), ERR_FIELD, call.run().newString(text.getBytes(StandardCharsets.ISO_8859_1)));
         call.push(table);
     }
 
@@ -208,7 +209,7 @@ final class RedisLibrary {
             return;
         }
         var table = new LuaTable(call.run(), 0, 1);
-        table.put(call.run(), OK, text);
+        table.put(call.run(), OK_FIELD, text);
         call.push(table);
     }
 
@@ -216,11 +217,11 @@ final class RedisLibrary {
         if (call.argumentCount() != 1) {
             throw luaError(call, "redis.setresp() requires one argument.");
         }
-        double version = call.numberArgument(1);
-        if (version != 2 && version != 3) {
+        double respVersion = call.numberArgument(1);
+        if (respVersion != 2 && respVersion != 3) {
             throw luaError(call, "RESP version must be 2 or 3.");
         }
-        RunningScript.of(call.run()).calls.commandReply().setProtocol((int) version);
+        RunningScript.of(call.run()).redisCalls.commandReply().setProtocol((int) respVersion);
     }
 
     private static void setRepl(HostCall call) {
@@ -232,20 +233,20 @@ final class RedisLibrary {
             throw luaError(
                     call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
-        RunningScript.of(call.run()).calls.setWritesReplicated(flags != 0);
+        RunningScript.of(call.run()).redisCalls.setWritesReplicated(flags != 0);
     }
 
     private static void aclCheckCommand(HostCall call) {
         if (call.argumentCount() == 0) {
             throw luaError(call, "Please specify at least one argument for this redis.acl_check_cmd() call");
         }
-        var running = RunningScript.of(call.run());
-        var arguments = running.engine.arguments;
+        var runningScript = RunningScript.of(call.run());
+        var arguments = runningScript.engine.commandArguments;
         try {
             if (!arguments.tryCopyFrom(call)) {
                 throw luaError(call, "redis.acl_check_cmd() command arguments must be strings or integers");
             }
-            call.push(running.calls.isCommandPermitted(arguments.slices(), call.argumentCount()));
+            call.push(runningScript.redisCalls.isCommandPermitted(arguments.argumentSlices(), call.argumentCount()));
         } catch (CommandException unknown) {
             throw luaError(call, "Invalid command passed to redis.acl_check_cmd()");
         } finally {

@@ -18,13 +18,13 @@ final class RunningScript {
     private static final int RECORDED_ARGUMENT_BYTES_MAX = 4 * 1024;
 
     final LuaRun luaRun;
-    final ScriptCalls calls;
+    final ScriptCalls redisCalls;
 
     /// The engine of the thread that runs the script.
     final ScriptEngine engine;
 
     /// The SHA1 of a script, or the name of a function.
-    final String name;
+    final String shaOrFunctionName;
 
     final boolean isFunction;
 
@@ -33,7 +33,7 @@ final class RunningScript {
     volatile List<String> commandArguments;
 
     /// When the script began, by `System.nanoTime()`.
-    final long startedNs;
+    final long startedAtNs;
 
     /// Whether the script began on an event loop.
     final boolean isOnEventLoop;
@@ -43,30 +43,30 @@ final class RunningScript {
 
     /// Whether the script was already asked to leave its event loop. Used only by the thread of
     /// `ScriptInterrupter`.
-    boolean wasAskedToLeaveLoop;
+    boolean wasAskedToLeaveEventLoop;
 
     /// Whether the script holds the locks of all slots.
     final boolean holdsAllSlots;
 
     private final Call call;
     private boolean hasEnded;
-    private boolean isOutOfMemory;
-    private @Nullable Runnable unregisterTask;
+    private boolean wasKilledForMemory;
+    private @Nullable Runnable unregisterLongCommandTask;
 
     RunningScript(
             ScriptEngine engine,
             LuaRun luaRun,
-            ScriptCalls calls,
-            String name,
+            ScriptCalls redisCalls,
+            String shaOrFunctionName,
             boolean isFunction,
             Call call,
             boolean holdsAllSlots) {
         this.engine = engine;
         this.luaRun = luaRun;
-        this.calls = calls;
-        this.name = name;
+        this.redisCalls = redisCalls;
+        this.shaOrFunctionName = shaOrFunctionName;
         this.isFunction = isFunction;
-        this.startedNs = calls.startedAtNs();
+        this.startedAtNs = redisCalls.startedAtNs();
         var session = call.session();
         this.isOnEventLoop = !session.isOffloaded() && session.connection().sharesThread();
         this.mayMoveToWorker = call.mayMoveToWorker();
@@ -92,26 +92,26 @@ final class RunningScript {
     ///
     /// @param register registers the script and returns a task that unregisters it
     synchronized void registerAsLongCommand(Function<RunningScript, Runnable> register) {
-        if (!hasEnded && unregisterTask == null) {
-            unregisterTask = register.apply(this);
+        if (!hasEnded && unregisterLongCommandTask == null) {
+            unregisterLongCommandTask = register.apply(this);
         }
     }
 
     synchronized void end() {
         hasEnded = true;
-        if (unregisterTask != null) {
-            unregisterTask.run();
+        if (unregisterLongCommandTask != null) {
+            unregisterLongCommandTask.run();
         }
     }
 
     /// Stops the script at its next instruction, unless it may have changed data.
     ///
     /// @return false if the script may have changed data, and therefore keeps running
-    synchronized boolean kill() {
+    synchronized boolean tryKill() {
         if (hasEnded) {
             return true; // its calls may belong to the next script by now
         }
-        if (!calls.tryForbidWrites()) {
+        if (!redisCalls.tryForbidWrites()) {
             return false;
         }
         luaRun.stop();
@@ -121,7 +121,7 @@ final class RunningScript {
     /// Stops the script of a client, even if it has written. Those writes stay, as after any other error.
     synchronized void killForOutOfMemory() {
         if (!hasEnded && !call.isReplicatedOrReplayed()) {
-            isOutOfMemory = true;
+            wasKilledForMemory = true;
             luaRun.stop();
         }
     }
@@ -131,7 +131,7 @@ final class RunningScript {
     ///
     /// @throws OffloadException to abort the script
     void abortAndRestartOnWorker() {
-        if (mayMoveToWorker && calls.mayRestartScript()) {
+        if (mayMoveToWorker && redisCalls.mayRestartScript()) {
             throw OffloadException.INSTANCE;
         }
         commandArguments = truncatedArguments(call);
@@ -141,8 +141,9 @@ final class RunningScript {
     /// The reply of a script that was stopped.
     synchronized CommandException errorReplyAfterStop() {
         var killCommand = isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
-        return isOutOfMemory
+        return wasKilledForMemory
                 ? CommandException.SCRIPT_AT_MEMORY_LIMIT
-                : CommandException.error("Script killed by user with " + killCommand + "... script: " + name + ".");
+                : CommandException.error(
+                        "Script killed by user with " + killCommand + "... script: " + shaOrFunctionName + ".");
     }
 }

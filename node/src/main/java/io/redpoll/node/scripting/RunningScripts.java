@@ -13,16 +13,16 @@ final class RunningScripts {
     /// The script that one thread runs. Only that thread sets it.
     static final class Slot {
         private final Thread thread = Thread.currentThread();
-        private volatile @Nullable RunningScript script;
+        private volatile @Nullable RunningScript runningScript;
 
         private Slot() {}
 
-        void begin(RunningScript started) {
-            script = started;
+        void begin(RunningScript startedScript) {
+            runningScript = startedScript;
         }
 
         void end() {
-            script = null;
+            runningScript = null;
         }
     }
 
@@ -37,25 +37,25 @@ final class RunningScripts {
     /// Calls the action for each script.
     ///
     /// @return whether there was any
-    boolean forEach(Consumer<RunningScript> action) {
-        boolean any = false;
+    boolean forEachAndReportAny(Consumer<RunningScript> action) {
+        boolean isAnyRunning = false;
         for (var slot : threadSlots) {
-            var script = slot.script;
+            var script = slot.runningScript;
             if (script != null) {
-                any = true;
+                isAnyRunning = true;
                 action.accept(script);
             }
         }
-        return any;
+        return isAnyRunning;
     }
 
     boolean isEmpty() {
-        return !forEach(_ -> {});
+        return !forEachAndReportAny(_ -> {});
     }
 
     List<RunningScript> all() {
         var all = new ArrayList<RunningScript>();
-        forEach(all::add);
+        forEachAndReportAny(all::add);
         return all;
     }
 }

@@ -13,22 +13,22 @@ final class Script {
     final String sha1Hex;
 
     final LuaString source;
-    final LuaCode code;
+    final LuaCode compiledCode;
     final ScriptFlags flags;
 
     /// The approximate size of text and code.
     final long heapBytes;
 
-    final ScriptHistory history = new ScriptHistory();
+    final ScriptHistory runHistory = new ScriptHistory();
     private boolean wasRecentlyUsed = true;
 
-    Script(Sha1 sha1, LuaString source, LuaCode code, ScriptFlags flags) {
+    Script(Sha1 sha1, LuaString source, LuaCode compiledCode, ScriptFlags flags) {
         this.sha1 = sha1;
         this.sha1Hex = sha1.toString();
         this.source = source;
-        this.code = code;
+        this.compiledCode = compiledCode;
         this.flags = flags;
-        this.heapBytes = OBJECT_OVERHEAD_BYTES + 2L * source.length() + code.heapBytes();
+        this.heapBytes = OBJECT_OVERHEAD_BYTES + 2L * source.length() + compiledCode.heapBytes();
     }
 
     /// Marks the script as used. Called before it runs.
@@ -39,7 +39,7 @@ final class Script {
     }
 
     /// Whether it was used since the last call. Threads may see this slightly late.
-    boolean getAndClearUsed() {
+    boolean getAndClearRecentlyUsed() {
         boolean wasUsed = wasRecentlyUsed;
         wasRecentlyUsed = false;
         return wasUsed;

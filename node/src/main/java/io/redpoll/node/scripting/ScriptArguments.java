@@ -18,20 +18,20 @@ final class ScriptArguments {
     ///
     /// @throws CommandException if it is not a number, or larger than the number of arguments
     static int parseKeyCount(Call call) {
-        long keys = call.longAt(NUMKEYS_INDEX);
-        if (keys > call.count() - FIRST_KEY_INDEX) {
+        long keyCount = call.longAt(NUMKEYS_INDEX);
+        if (keyCount > call.count() - FIRST_KEY_INDEX) {
             throw CommandException.error("Number of keys can't be greater than number of args");
         }
-        if (keys < 0) {
+        if (keyCount < 0) {
             throw CommandException.error("Number of keys can't be negative");
         }
-        return (int) keys;
+        return (int) keyCount;
     }
 
     /// Refuses arguments that need more memory than a script may use, because they are copied to the heap.
-    static void requireWithinMemoryLimit(Call call, long memoryMax) {
+    static void requireWithinMemoryLimit(Call call, long memoryBytesMax) {
         long bytes = heapBytes(call);
-        if (bytes > memoryMax) {
+        if (bytes > memoryBytesMax) {
             throw CommandException.error("not enough memory for the arguments of the script: they take " + bytes
                     + " bytes, more than script-memory-limit");
         }
@@ -44,10 +44,10 @@ final class ScriptArguments {
     }
 
     /// Converts arguments to Lua values.
-    static Object[] toLuaStrings(Call call, int from, int to) {
-        var strings = new Object[to - from];
-        for (int i = from; i < to; i++) {
-            strings[i - from] = LuaString.wrap(call.at(i).toBytes(Integer.MAX_VALUE));
+    static Object[] toLuaStrings(Call call, int fromIndex, int toIndex) {
+        var strings = new Object[toIndex - fromIndex];
+        for (int i = fromIndex; i < toIndex; i++) {
+            strings[i - fromIndex] = LuaString.wrap(call.at(i).toBytes(Integer.MAX_VALUE));
         }
         return strings;
     }

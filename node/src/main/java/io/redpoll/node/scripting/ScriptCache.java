@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
 
 /// The scripts that EVALSHA finds. Safe for any thread.
 ///
-/// Scripts from SCRIPT LOAD stay until SCRIPT FLUSH. Of those that were only used by EVAL, [#EVAL_SCRIPTS_MAX] are
-/// kept, as in Redis since 7.4, because a client with a new text for each call would fill the memory. The oldest one
-/// that was not used since the last check is removed first (second-chance algorithm).
+/// Scripts from SCRIPT LOAD stay until SCRIPT FLUSH. Of those that were only used by EVAL, [#EVICTABLE_SCRIPTS_MAX]
+/// are kept, as in Redis since 7.4, because a client with a new text for each call would fill the memory. The oldest
+/// one that was not used since the last check is removed first (second-chance algorithm).
 public final class ScriptCache {
     /// The same as in Redis (eval.c, LRU_LIST_LENGTH).
-    static final int EVAL_SCRIPTS_MAX = 500;
+    static final int EVICTABLE_SCRIPTS_MAX = 500;
 
     /// The longest script. Its compiled form needs several times as much heap.
     static final int SOURCE_BYTES_MAX = 1024 * 1024;
 
     /// A longer text is compiled on a worker thread, because that takes about a millisecond.
-    static final int INLINE_COMPILE_BYTES_MAX = 16 * 1024;
+    static final int EVENT_LOOP_COMPILE_BYTES_MAX = 16 * 1024;
 
     /// The maximum length of the first line that declares a script's flags.
     private static final int SHEBANG_BYTES_MAX = 1024;
@@ -38,7 +38,7 @@ public final class ScriptCache {
     private static final long TOTAL_BYTES_MAX = 32L << 20;
 
     /// Written under this object's monitor.
-    private final ConcurrentHashMap<Sha1, Script> scripts = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Sha1, Script> scriptsBySha = new ConcurrentHashMap<>();
 
     /// Scripts that were only used by EVAL.
     @GuardedBy("this")
@@ -56,88 +56,88 @@ public final class ScriptCache {
     @Nullable
     Script findBySha(Slice sha) {
         var sha1 = Sha1.parseHex(sha);
-        return sha1 == null ? null : scripts.get(sha1);
+        return sha1 == null ? null : scriptsBySha.get(sha1);
     }
 
     /// The script with that text; null if it is not in the cache.
     @Nullable
-    Script findBySource(Call call, Slice text) {
-        return scripts.get(Sha1.ofContent(ScriptQuota.copySourceToHeap(call, text, SOURCE_BYTES_MAX)));
+    Script findBySource(Call call, Slice sourceText) {
+        return scriptsBySha.get(Sha1.ofContent(ScriptQuota.copySourceToHeap(call, sourceText, SOURCE_BYTES_MAX)));
     }
 
     /// Parses the flags that a script's first line declares. The rest of the text need not be a valid script.
     ///
     /// @throws CommandException if the declaration is wrong
-    static ScriptFlags parseFlags(Slice text) {
-        var first = new Slice().point(text.address(), Math.min(text.length(), SHEBANG_BYTES_MAX));
-        var begin = LuaString.wrap(first.toBytes());
-        return parseFlags(begin, shebangEnd(begin));
+    static ScriptFlags parseFlags(Slice sourceText) {
+        var sourcePrefix = new Slice().point(sourceText.address(), Math.min(sourceText.length(), SHEBANG_BYTES_MAX));
+        var prefixString = LuaString.wrap(sourcePrefix.toBytes());
+        return parseFlags(prefixString, shebangEnd(prefixString));
     }
 
     /// The script with that text, compiled if it is new.
     ///
     /// @throws CommandException if it cannot be compiled
-    Script findOrCompile(Call call, Slice text) {
-        var source = ScriptQuota.copySourceToHeap(call, text, SOURCE_BYTES_MAX);
+    Script findOrCompile(Call call, Slice sourceText) {
+        var source = ScriptQuota.copySourceToHeap(call, sourceText, SOURCE_BYTES_MAX);
         var sha = Sha1.ofContent(source);
-        var cached = scripts.get(sha);
+        var cached = scriptsBySha.get(sha);
         return cached == null ? store(compile(call, sha, LuaString.wrap(source)), false) : cached;
     }
 
     /// Like [#findOrCompile], but the script stays until SCRIPT FLUSH.
     ///
     /// @throws CommandException if it cannot be compiled
-    Script loadPermanently(Call call, Slice text) {
-        return store(findOrCompile(call, text), true);
+    Script loadPermanently(Call call, Slice sourceText) {
+        return store(findOrCompile(call, sourceText), true);
     }
 
     /// @return the script in the cache; the given one if the heap is too full to keep it
     private synchronized Script store(Script script, boolean isPermanent) {
-        if (!scripts.containsKey(script.sha1)
+        if (!scriptsBySha.containsKey(script.sha1)
                 && !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + script.heapBytes, script.heapBytes)) {
             if (isPermanent) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             return script;
         }
-        var existing = scripts.putIfAbsent(script.sha1, script);
+        var existing = scriptsBySha.putIfAbsent(script.sha1, script);
         if (existing == null) {
             heapAccount.forceCharge(script.heapBytes);
         }
-        var kept = existing == null ? script : existing;
+        var cachedScript = existing == null ? script : existing;
         if (isPermanent) {
-            evictionQueue.remove(kept);
+            evictionQueue.remove(cachedScript);
         } else if (existing == null) {
-            evictionQueue.add(kept);
+            evictionQueue.add(cachedScript);
         }
-        while (evictionQueue.size() > EVAL_SCRIPTS_MAX
+        while (evictionQueue.size() > EVICTABLE_SCRIPTS_MAX
                 || (heapAccount.usedBytes() > heapAccount.bytesMax() && !evictionQueue.isEmpty())) {
-            evictOne();
+            evictOldestUnlessRecentlyUsed();
         }
-        if (heapAccount.usedBytes() > heapAccount.bytesMax() && scripts.remove(kept.sha1) != null) {
-            heapAccount.release(kept.heapBytes);
+        if (heapAccount.usedBytes() > heapAccount.bytesMax() && scriptsBySha.remove(cachedScript.sha1) != null) {
+            heapAccount.release(cachedScript.heapBytes);
             throw CommandException.error("the scripts that were loaded take too much memory: use SCRIPT FLUSH");
         }
-        return kept;
+        return cachedScript;
     }
 
     @GuardedBy("this")
-    private void evictOne() {
+    private void evictOldestUnlessRecentlyUsed() {
         var oldest = evictionQueue.remove();
-        if (oldest.getAndClearUsed()) {
+        if (oldest.getAndClearRecentlyUsed()) {
             evictionQueue.add(oldest);
             return;
         }
-        scripts.remove(oldest.sha1);
+        scriptsBySha.remove(oldest.sha1);
         heapAccount.release(oldest.heapBytes);
         evictedCount.increment();
     }
 
     private static Script compile(Call call, Sha1 sha, LuaString source) {
-        int end = shebangEnd(source);
-        var flags = parseFlags(source, end);
+        int shebangEndIndex = shebangEnd(source);
+        var flags = parseFlags(source, shebangEndIndex);
         // The line break stays, so that line numbers do not change.
-        var body = source.substring(end, source.length());
+        var body = source.substring(shebangEndIndex, source.length());
         try {
             return new Script(
                     sha, source, ScriptQuota.compile(body, "@user_script", call.isReplicatedOrReplayed()), flags);
@@ -152,30 +152,30 @@ public final class ScriptCache {
         if (source.length() < 2 || source.byteAt(0) != '#' || source.byteAt(1) != '!') {
             return 0;
         }
-        int end = 0;
-        while (end < source.length() && source.byteAt(end) != '\n') {
-            end++;
+        int shebangEndIndex = 0;
+        while (shebangEndIndex < source.length() && source.byteAt(shebangEndIndex) != '\n') {
+            shebangEndIndex++;
         }
-        if (end == source.length() || end > Slice.TEXT_BYTES_MAX) {
+        if (shebangEndIndex == source.length() || shebangEndIndex > Slice.TEXT_BYTES_MAX) {
             throw CommandException.error("Invalid script shebang");
         }
-        return end;
+        return shebangEndIndex;
     }
 
-    private static ScriptFlags parseFlags(LuaString source, int end) {
-        return end == 0
+    private static ScriptFlags parseFlags(LuaString source, int shebangEndIndex) {
+        return shebangEndIndex == 0
                 ? ScriptFlags.UNDECLARED
-                : ScriptFlags.parseShebang(source.substring(0, end).toString());
+                : ScriptFlags.parseShebang(source.substring(0, shebangEndIndex).toString());
     }
 
     synchronized void flush() {
-        scripts.clear();
+        scriptsBySha.clear();
         evictionQueue.clear();
         heapAccount.release(heapAccount.usedBytes());
     }
 
     public int count() {
-        return scripts.size();
+        return scriptsBySha.size();
     }
 
     /// The heap memory of their texts and their code.

@@ -17,19 +17,19 @@ final class ScriptEngine {
     /// The limit for an error or another line of a reply. Its copies do not count towards the script's memory.
     static final int REPLY_LINE_BYTES_MAX = (int) Math.min(1 << 20, HeapBudget.COMMANDS.bytesMax() / 128);
 
-    private static final LuaString ERR = LuaString.of("err");
-    private static final LuaString IGNORE_ERROR_STATS = LuaString.of("ignore_error_stats_update");
-    private static final LuaString KEYS = LuaString.of("KEYS");
-    private static final LuaString ARGV = LuaString.of("ARGV");
+    private static final LuaString ERR_FIELD = LuaString.of("err");
+    private static final LuaString IGNORE_ERROR_STATS_FIELD = LuaString.of("ignore_error_stats_update");
+    private static final LuaString KEYS_VARIABLE = LuaString.of("KEYS");
+    private static final LuaString ARGV_VARIABLE = LuaString.of("ARGV");
 
     private static final LuaTable EMPTY_TABLE = new LuaTable();
 
     private final ScriptGlobals sharedGlobals;
     private final LuaTable evalGlobals;
 
-    final CommandArguments arguments = new CommandArguments();
+    final CommandArguments commandArguments = new CommandArguments();
     final LuaReplyReader replyReader = new LuaReplyReader();
-    final ScriptQuota quota = new ScriptQuota();
+    final ScriptQuota memoryQuota = new ScriptQuota();
 
     /// The slot through which other threads can see the script that this thread runs.
     final RunningScripts.Slot runningScriptSlot;
@@ -37,42 +37,42 @@ final class ScriptEngine {
     ScriptEngine(ScriptGlobals sharedGlobals, RunningScripts.Slot runningScriptSlot) {
         this.sharedGlobals = sharedGlobals;
         this.runningScriptSlot = runningScriptSlot;
-        evalGlobals = sharedGlobals.copyWithVariables(EMPTY_TABLE, KEYS, ARGV);
+        evalGlobals = sharedGlobals.copyWithVariables(EMPTY_TABLE, KEYS_VARIABLE, ARGV_VARIABLE);
     }
 
     /// Prepares a run of a script. Only one at a time, until [#endRun].
-    LuaRun newScriptRun(long memoryMax, @Nullable Object[] keys, @Nullable Object[] values) {
-        var run = sharedGlobals.newRun(evalGlobals, memoryMax);
-        evalGlobals.replaceExistingValue(KEYS, LuaTable.of(run, keys));
-        evalGlobals.replaceExistingValue(ARGV, LuaTable.of(run, values));
+    LuaRun newScriptRun(long memoryBytesMax, @Nullable Object[] keys, @Nullable Object[] argv) {
+        var run = sharedGlobals.newRun(evalGlobals, memoryBytesMax);
+        evalGlobals.replaceExistingValue(KEYS_VARIABLE, LuaTable.of(run, keys));
+        evalGlobals.replaceExistingValue(ARGV_VARIABLE, LuaTable.of(run, argv));
         return run;
     }
 
     /// Prepares a run of a library's function.
-    LuaRun newFunctionRun(long memoryMax) {
-        return sharedGlobals.newRun(sharedGlobals.globalsTable(), memoryMax);
+    LuaRun newFunctionRun(long memoryBytesMax) {
+        return sharedGlobals.newRun(sharedGlobals.globalsTable(), memoryBytesMax);
     }
 
     /// Prepares the run that loads a library: the only global variable is `redis`, with functions that have no effect
     /// on data.
     ///
-    /// @param register `redis.register_function`
-    LuaRun newLibraryLoadRun(long memoryMax, HostFunction register) {
-        return sharedGlobals.newLibraryLoadRun(memoryMax, register);
+    /// @param registerFunction `redis.register_function`
+    LuaRun newLibraryLoadRun(long memoryBytesMax, HostFunction registerFunction) {
+        return sharedGlobals.newLibraryLoadRun(memoryBytesMax, registerFunction);
     }
 
     /// Drops the arguments of a script that has ended, so that they can be garbage-collected.
     void endRun() {
-        quota.releaseAll();
-        evalGlobals.replaceExistingValue(KEYS, EMPTY_TABLE);
-        evalGlobals.replaceExistingValue(ARGV, EMPTY_TABLE);
+        memoryQuota.releaseAll();
+        evalGlobals.replaceExistingValue(KEYS_VARIABLE, EMPTY_TABLE);
+        evalGlobals.replaceExistingValue(ARGV_VARIABLE, EMPTY_TABLE);
     }
 
     /// The reply for an error that nothing caught: what went wrong, in which script, and where. In Latin-1.
     ///
-    /// @param name the SHA1 of the script, or the name of the function
-    static String formatUncaughtError(LuaError error, String name) {
-        var text = new StringBuilder(errorMessage(error)).append(" script: ").append(name);
+    /// @param scriptName the SHA1 of the script, or the name of the function
+    static String formatUncaughtError(LuaError error, String scriptName) {
+        var text = new StringBuilder(errorMessage(error)).append(" script: ").append(scriptName);
         if (error.chunkName() != null) {
             text.append(", on ").append(error.chunkName()).append(':').append(error.line());
         }
@@ -81,7 +81,7 @@ final class ScriptEngine {
 
     /// The error that a script returned as its result; null if it returned something else.
     static @Nullable CommandException errorReply(@Nullable Object result) {
-        if (result instanceof LuaTable table && table.get(ERR) instanceof LuaString text) {
+        if (result instanceof LuaTable table && table.get(ERR_FIELD) instanceof LuaString text) {
             return CommandException.fromScriptError(toLatin1(text), isErrorAlreadyCounted(table));
         }
         return null;
@@ -89,13 +89,13 @@ final class ScriptEngine {
 
     /// Whether the value represents an error of a command, which was already counted.
     static boolean isErrorAlreadyCounted(@Nullable Object value) {
-        return value instanceof LuaTable table && Boolean.TRUE.equals(table.get(IGNORE_ERROR_STATS));
+        return value instanceof LuaTable table && Boolean.TRUE.equals(table.get(IGNORE_ERROR_STATS_FIELD));
     }
 
     /// The error message, preceded by an error code. In Latin-1.
     static String errorMessage(LuaError error) {
         if (error.value() instanceof LuaTable table) {
-            var text = LuaNumbers.asString(table.get(ERR));
+            var text = LuaNumbers.asString(table.get(ERR_FIELD));
             return text == null ? "ERR unknown error" : toLatin1(text);
         }
         var text = LuaNumbers.asString(error.value());

@@ -14,33 +14,33 @@ import io.redpoll.lua.library.RandomSequence;
 /// library of functions keeps is the same on every thread.
 final class ScriptGlobals {
     private static final LuaString GLOBALS_VARIABLE = LuaString.of("_G");
-    private static final LuaString REDIS = LuaString.of("redis");
-    private static final LuaString SERVER = LuaString.of("server");
+    private static final LuaString REDIS_VARIABLE = LuaString.of("redis");
+    private static final LuaString SERVER_VARIABLE = LuaString.of("server");
 
     private final LuaTable globals = new LuaTable();
     private final LuaTable redisTable;
     private final LuaTable stringMetatable;
 
-    /// @param version the Redis version that scripts see
-    ScriptGlobals(String version) {
-        var setUp = LuaRun.unlimitedForSetup();
-        BaseLibrary.install(setUp, globals);
-        globals.put(setUp, "pcall", BaseLibrary.pcallForErrorReplies());
-        stringMetatable = Libraries.install(setUp, globals, new RandomSequence());
-        globals.put(setUp, "os", OsLibrary.createLibraryTable(setUp, System::nanoTime));
-        redisTable = RedisLibrary.createTable(setUp, version);
-        globals.put(setUp, "redis", redisTable);
-        globals.put(setUp, "server", redisTable);
+    /// @param redisVersion the Redis version that scripts see
+    ScriptGlobals(String redisVersion) {
+        var setUpRun = LuaRun.unlimitedForSetup();
+        BaseLibrary.install(setUpRun, globals);
+        globals.put(setUpRun, "pcall", BaseLibrary.pcallForErrorReplies());
+        stringMetatable = Libraries.install(setUpRun, globals, new RandomSequence());
+        globals.put(setUpRun, "os", OsLibrary.createLibraryTable(setUpRun, System::nanoTime));
+        redisTable = RedisLibrary.createTable(setUpRun, redisVersion);
+        globals.put(setUpRun, "redis", redisTable);
+        globals.put(setUpRun, "server", redisTable);
         for (int slot = globals.nextOccupiedSlot(-1); slot >= 0; slot = globals.nextOccupiedSlot(slot)) {
             if (globals.valueAt(slot) instanceof LuaTable library && library != globals) {
                 library.setReadonly(true);
             }
         }
-        var metatable = new LuaTable(setUp, 0, 1);
-        metatable.put(setUp, "__index", new HostFunction(call -> {
+        var metatable = new LuaTable(setUpRun, 0, 1);
+        metatable.put(setUpRun, "__index", new HostFunction(call -> {
             var name = LuaNumbers.asString(call.at(2));
-            var shown = name == null ? "(?)" : name.excerpt();
-            throw call.error("Script attempted to access nonexistent global variable '" + shown + "'");
+            var shownName = name == null ? "(?)" : name.excerpt();
+            throw call.error("Script attempted to access nonexistent global variable '" + shownName + "'");
         }));
         metatable.setReadonly(true);
         globals.setMetatable(metatable);
@@ -52,35 +52,35 @@ final class ScriptGlobals {
     }
 
     /// A read-only copy of [#globalsTable()] with more variables, which all have the same value at first.
-    LuaTable copyWithVariables(LuaTable value, LuaString... names) {
-        var setUp = LuaRun.unlimitedForSetup();
+    LuaTable copyWithVariables(LuaTable initialValue, LuaString... names) {
+        var setUpRun = LuaRun.unlimitedForSetup();
         var runGlobals = globals.copy();
         for (var name : names) {
-            runGlobals.put(setUp, name, value);
+            runGlobals.put(setUpRun, name, initialValue);
         }
-        runGlobals.put(setUp, GLOBALS_VARIABLE, runGlobals);
+        runGlobals.put(setUpRun, GLOBALS_VARIABLE, runGlobals);
         runGlobals.setReadonly(true);
         return runGlobals;
     }
 
     /// See [ScriptEngine#newLibraryLoadRun].
-    LuaRun newLibraryLoadRun(long memoryMax, HostFunction register) {
+    LuaRun newLibraryLoadRun(long memoryBytesMax, HostFunction registerFunction) {
         var runGlobals = new LuaTable();
-        var run = newRun(runGlobals, memoryMax);
+        var run = newRun(runGlobals, memoryBytesMax);
         run.makeRepeatable(); // replicas and later starts run the text again, and must get the same library
-        var loading = RedisLibrary.createTableForLibraryLoad(run, redisTable, register);
-        loading.setMetatable(globals.metatable());
-        loading.setReadonly(true);
-        runGlobals.put(run, REDIS, loading);
-        runGlobals.put(run, SERVER, loading);
+        var loadTimeRedisTable = RedisLibrary.createTableForLibraryLoad(run, redisTable, registerFunction);
+        loadTimeRedisTable.setMetatable(globals.metatable());
+        loadTimeRedisTable.setReadonly(true);
+        runGlobals.put(run, REDIS_VARIABLE, loadTimeRedisTable);
+        runGlobals.put(run, SERVER_VARIABLE, loadTimeRedisTable);
         runGlobals.setMetatable(globals.metatable());
         runGlobals.setReadonly(true);
         return run;
     }
 
     /// @param runGlobals [#globalsTable()] or a copy of it
-    LuaRun newRun(LuaTable runGlobals, long memoryMax) {
-        var run = new LuaRun(runGlobals, memoryMax);
+    LuaRun newRun(LuaTable runGlobals, long memoryBytesMax) {
+        var run = new LuaRun(runGlobals, memoryBytesMax);
         run.setStringMetatable(stringMetatable);
         return run;
     }

@@ -18,7 +18,7 @@ final class ScriptHistory {
     }
 
     private volatile Keys keyUsage = Keys.UNKNOWN;
-    private volatile boolean isFastEnoughForLoop;
+    private volatile boolean isFastEnoughForEventLoop;
 
     /// Whether a run must lock all slots.
     boolean needsAllSlots() {
@@ -26,8 +26,8 @@ final class ScriptHistory {
     }
 
     /// Whether a run is short enough for an event loop.
-    boolean isFastEnoughForLoop() {
-        return isFastEnoughForLoop;
+    boolean isFastEnoughForEventLoop() {
+        return isFastEnoughForEventLoop;
     }
 
     /// Called when a run used a key that it had not declared.
@@ -36,20 +36,20 @@ final class ScriptHistory {
     }
 
     /// Called when a run has ended.
-    void recordRun(boolean stayedWithinKeys, long elapsedNs) {
-        if (!stayedWithinKeys) {
+    void recordRun(boolean usedOnlyDeclaredKeys, long elapsedNs) {
+        if (!usedOnlyDeclaredKeys) {
             keyUsage = Keys.UNDECLARED;
         } else if (keyUsage == Keys.UNKNOWN) {
             keyUsage = Keys.DECLARED;
         }
         boolean wasQuick = elapsedNs <= EVENT_LOOP_RUN_NS_MAX;
-        if (isFastEnoughForLoop != wasQuick) {
-            isFastEnoughForLoop = wasQuick;
+        if (isFastEnoughForEventLoop != wasQuick) {
+            isFastEnoughForEventLoop = wasQuick;
         }
     }
 
     /// Called when a run takes too long for an event loop.
     void recordSlowRun() {
-        isFastEnoughForLoop = false;
+        isFastEnoughForEventLoop = false;
     }
 }

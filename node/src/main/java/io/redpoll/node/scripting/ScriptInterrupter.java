@@ -13,7 +13,7 @@ final class ScriptInterrupter implements AutoCloseable {
 
     private final RunningScripts runningScripts;
     private final Consumer<RunningScript> registerAsLongCommand;
-    private final Thread thread =
+    private final Thread watchdogThread =
             Thread.ofPlatform().name("script-watch").daemon().unstarted(this::watchScripts);
     private volatile boolean isSleeping = true;
     private volatile boolean isClosed;
@@ -22,14 +22,14 @@ final class ScriptInterrupter implements AutoCloseable {
     ScriptInterrupter(RunningScripts runningScripts, Consumer<RunningScript> registerAsLongCommand) {
         this.runningScripts = runningScripts;
         this.registerAsLongCommand = registerAsLongCommand;
-        thread.start();
+        watchdogThread.start();
     }
 
     /// Called when a script was added to those in progress.
     void onScriptStart() {
         if (isSleeping) {
             isSleeping = false;
-            LockSupport.unpark(thread);
+            LockSupport.unpark(watchdogThread);
         }
     }
 
@@ -42,7 +42,7 @@ final class ScriptInterrupter implements AutoCloseable {
                 continue;
             }
             LockSupport.parkNanos(this, CHECK_PERIOD_NS);
-            idlePeriods = runningScripts.forEach(this::interruptIfSlow) ? 0 : idlePeriods + 1;
+            idlePeriods = runningScripts.forEachAndReportAny(this::interruptIfSlow) ? 0 : idlePeriods + 1;
             if (idlePeriods > IDLE_PERIODS_BEFORE_SLEEP) {
                 isSleeping = true;
                 // Checked again, because a script may have begun just before and seen that the thread was awake.
@@ -53,11 +53,11 @@ final class ScriptInterrupter implements AutoCloseable {
     }
 
     private void interruptIfSlow(RunningScript script) {
-        if (System.nanoTime() - script.startedNs <= ScriptHistory.EVENT_LOOP_RUN_NS_MAX) {
+        if (System.nanoTime() - script.startedAtNs <= ScriptHistory.EVENT_LOOP_RUN_NS_MAX) {
             return;
         }
-        if (script.isOnEventLoop && !script.wasAskedToLeaveLoop) {
-            script.wasAskedToLeaveLoop = true;
+        if (script.isOnEventLoop && !script.wasAskedToLeaveEventLoop) {
+            script.wasAskedToLeaveEventLoop = true;
             script.luaRun.runAtNextCheckpoint(script::abortAndRestartOnWorker);
         } else {
             registerAsLongCommand.accept(script);
@@ -67,6 +67,6 @@ final class ScriptInterrupter implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        LockSupport.unpark(thread);
+        LockSupport.unpark(watchdogThread);
     }
 }

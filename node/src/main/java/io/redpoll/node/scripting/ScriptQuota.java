@@ -30,36 +30,37 @@ final class ScriptQuota implements MemoryQuota {
     private final HeapGrant heapGrant = new HeapGrant();
 
     /// When the heap last had no room for this run, and for how long the refusal is repeated; 0 for not at all.
-    private long refusedAtNs;
+    private long lastRefusedAtNs;
 
     private long backoffNs;
 
     /// Copies the text of a script or library to the heap. Its body is copied once more before it is charged.
     ///
     /// @throws CommandException if it is from a client, and the heap has no room for both copies
-    static byte[] copySourceToHeap(Call call, Slice text, int bytesMax) {
-        long bytes = 2L * Math.min(text.length(), bytesMax);
+    static byte[] copySourceToHeap(Call call, Slice source, int bytesMax) {
+        long bytes = 2L * Math.min(source.length(), bytesMax);
         if (bytes > UNACCOUNTED_BYTES_MAX
                 && !call.isReplicatedOrReplayed()
                 && !MeasuredHeap.hasRoomForTemporaryBytes(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
-        return text.toBytes(bytesMax);
+        return source.toBytes(bytesMax);
     }
 
     /// Compiles a text.
     ///
-    /// @param wasAccepted whether a master has accepted it, so that it is refused only if the heap cannot hold it
+    /// @param isReplicatedOrReplayed whether a master has accepted it, so that it is refused only if the heap
+    ///     cannot hold it
     /// @throws CommandException if the heap has no room for that
-    static LuaCode compile(LuaString source, String name, boolean wasAccepted) throws LuaSyntaxError {
-        if (wasAccepted) {
-            return AcceptedCodeQuota.compile(source, name);
+    static LuaCode compile(LuaString source, String chunkName, boolean isReplicatedOrReplayed) throws LuaSyntaxError {
+        if (isReplicatedOrReplayed) {
+            return AcceptedCodeQuota.compile(source, chunkName);
         }
         var quota = new ScriptQuota();
         long expectedBytes = LuaCode.heapBytesForCompiling(source);
         quota.requireHeapRoom(expectedBytes, expectedBytes);
         try {
-            return LuaCode.compile(source, name, (bytes, newBytes) -> {
+            return LuaCode.compile(source, chunkName, (bytes, newBytes) -> {
                 if (bytes > expectedBytes) {
                     quota.requireHeapRoom(bytes, newBytes);
                 }
@@ -73,7 +74,7 @@ final class ScriptQuota implements MemoryQuota {
     /// what it allocates.
     ///
     /// @throws CommandException if memory that no count has found fills the heap
-    static void requireRoomForVariables() {
+    static void requireHeapForLibraryVariables() {
         if (!MeasuredHeap.allowsGrowth(UNACCOUNTED_BYTES_MAX / 8, UNACCOUNTED_BYTES_MAX / 8)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
@@ -100,15 +101,15 @@ final class ScriptQuota implements MemoryQuota {
 
     @Override
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
-        long growth = Math.max(0, bytes - UNACCOUNTED_BYTES_MAX) - heapAccount.usedBytes();
-        if (!heapAccount.tryCharge(growth)) {
+        long growthBytes = Math.max(0, bytes - UNACCOUNTED_BYTES_MAX) - heapAccount.usedBytes();
+        if (!heapAccount.tryCharge(growthBytes)) {
             return false;
         }
         boolean fits = hasRoomInHeap(newBytes);
         if (fits) {
             heapGrant.resize(Math.min(heapAccount.usedBytes(), slotBytes + newBytes));
         } else {
-            heapAccount.release(growth);
+            heapAccount.release(growthBytes);
         }
         return fits;
     }
@@ -116,14 +117,14 @@ final class ScriptQuota implements MemoryQuota {
     /// Each refusal costs a garbage collection, and a script that catches the error can ask again at once.
     private boolean hasRoomInHeap(long newBytes) {
         long startedNs = System.nanoTime();
-        if (backoffNs > 0 && startedNs - refusedAtNs < backoffNs) {
+        if (backoffNs > 0 && startedNs - lastRefusedAtNs < backoffNs) {
             return false;
         }
         if (MeasuredHeap.hasRoomForClient(newBytes)) {
             return true;
         }
-        refusedAtNs = System.nanoTime();
-        backoffNs = BACKOFF_FACTOR * (refusedAtNs - startedNs);
+        lastRefusedAtNs = System.nanoTime();
+        backoffNs = BACKOFF_FACTOR * (lastRefusedAtNs - startedNs);
         return false;
     }
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs scripts and functions, and keeps track of those in progress. Safe for any thread.
 public final class Scripts implements AutoCloseable {
-    private final ThreadLocal<ScriptEngine> engines;
-    private final LongCommands longCommands;
+    private final ThreadLocal<ScriptEngine> enginePerThread;
+    private final LongCommands longRunningCommands;
     private final ScheduledExecutorService timer;
     private final LongSupplier busyReplyThresholdMs;
     private final RunningScripts runningScripts = new RunningScripts();
@@ -29,29 +29,29 @@ public final class Scripts implements AutoCloseable {
             new ScriptInterrupter(runningScripts, script -> script.registerAsLongCommand(this::registerAsLongCommand));
 
     /// @param busyReplyThresholdMs how long a script may run before other clients get BUSY
-    /// @param version the Redis version that scripts see
+    /// @param redisVersion the Redis version that scripts see
     public Scripts(
-            LongCommands longCommands,
+            LongCommands longRunningCommands,
             ScheduledExecutorService timer,
             LongSupplier busyReplyThresholdMs,
-            String version) {
-        this.longCommands = longCommands;
+            String redisVersion) {
+        this.longRunningCommands = longRunningCommands;
         this.timer = timer;
         this.busyReplyThresholdMs = busyReplyThresholdMs;
-        var globals = new ScriptGlobals(version);
-        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(globals, runningScripts.newThreadSlot()));
+        var globals = new ScriptGlobals(redisVersion);
+        this.enginePerThread = ThreadLocal.withInitial(() -> new ScriptEngine(globals, runningScripts.newThreadSlot()));
     }
 
     /// The engine of the calling thread.
     ScriptEngine engine() {
-        return engines.get();
+        return enginePerThread.get();
     }
 
     /// The script or function that has run for the longest time; null if none runs.
     @Nullable
     RunningScript longestRunning() {
         return runningScripts.all().stream()
-                .min(Comparator.comparingLong(script -> script.startedNs))
+                .min(Comparator.comparingLong(script -> script.startedAtNs))
                 .orElse(null);
     }
 
@@ -84,7 +84,7 @@ public final class Scripts implements AutoCloseable {
         }
         // The arguments are copied for the script, and often again for the command that it calls.
         call.expectBytesCopied(2 * ScriptArguments.heapBytes(call));
-        if ((!history.isFastEnoughForLoop() || call.control().isEventLoopHandedOff()) && call.mayMoveToWorker()) {
+        if ((!history.isFastEnoughForEventLoop() || call.control().isEventLoopHandedOff()) && call.mayMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
         if (isAtMemoryLimit() && !call.isReplicatedOrReplayed()) {
@@ -93,9 +93,10 @@ public final class Scripts implements AutoCloseable {
         call.memory().reserveHeap(ScriptArguments.heapBytes(call));
         boolean locksAllSlots = history.needsAllSlots();
         while (true) {
-            var bounds = new ScriptCalls.Bounds(flags, isReadOnly, locksAllSlots, body);
+            var restrictions = new ScriptCalls.Bounds(flags, isReadOnly, locksAllSlots, body);
             try {
-                call.control().runScript(call, bounds, calls -> run(call, name, calls, history, body, bounds));
+                call.control()
+                        .runScript(call, restrictions, calls -> run(call, name, calls, history, body, restrictions));
                 return;
             } catch (UndeclaredKeyException undeclared) {
                 history.recordUndeclaredKey();
@@ -108,22 +109,28 @@ public final class Scripts implements AutoCloseable {
     }
 
     private void run(
-            Call call, String name, ScriptCalls calls, ScriptHistory history, Body body, ScriptCalls.Bounds bounds) {
+            Call call,
+            String name,
+            ScriptCalls redisCalls,
+            ScriptHistory history,
+            Body body,
+            ScriptCalls.Bounds restrictions) {
         // A load would skip a refused script, and has no clients that take its heap.
-        var acceptedQuota =
+        var replayQuota =
                 call.isReplicatedOrReplayed() && !call.dataAccess().isLoading() ? new AcceptedCodeQuota() : null;
-        if (acceptedQuota != null) {
+        if (replayQuota != null) {
             call.dataAccess().requireHeapForMasterCommand(ScriptArguments.heapBytes(call));
         }
-        var engine = engines.get();
+        var engine = enginePerThread.get();
         var run = body.createRun(engine);
-        boolean holdsAllSlots = bounds.locksAllSlots() || call.session().isInMulti(); // as a transaction with a script
-        var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
+        boolean holdsAllSlots =
+                restrictions.locksAllSlots() || call.session().isInMulti(); // as a transaction with a script
+        var script = new RunningScript(engine, run, redisCalls, name, body.isFunction(), call, holdsAllSlots);
         run.setHostAttachment(script);
-        if (acceptedQuota != null) {
-            run.setQuota(acceptedQuota, ScriptQuota.UNACCOUNTED_BYTES_MAX);
+        if (replayQuota != null) {
+            run.setQuota(replayQuota, ScriptQuota.UNACCOUNTED_BYTES_MAX);
         } else if (!call.isReplicatedOrReplayed()) {
-            engine.quota.applyTo(run);
+            engine.memoryQuota.applyTo(run);
         }
         engine.runningScriptSlot.begin(script);
         if (call.session().isOffloaded()) {
@@ -140,7 +147,7 @@ public final class Scripts implements AutoCloseable {
             if (errorReply != null) {
                 throw errorReply;
             }
-            new LuaReplyWriter(run, call.reply(), calls.commandReply().protocol()).write(result);
+            new LuaReplyWriter(run, call.reply(), redisCalls.commandReply().protocol()).write(result);
         } catch (LuaError error) {
             ranToEnd = true;
             var text = ScriptEngine.formatUncaughtError(error, name);
@@ -153,11 +160,11 @@ public final class Scripts implements AutoCloseable {
             engine.endRun();
             script.end();
             if (ranToEnd) {
-                history.recordRun(calls.usedOnlyDeclaredKeys(), calls.elapsedNs());
+                history.recordRun(redisCalls.usedOnlyDeclaredKeys(), redisCalls.elapsedNs());
             }
-            if (acceptedQuota != null) {
-                acceptedQuota.releaseAll();
-                if (acceptedQuota.hasRefusedAllocation()) { // the script may have caught that error
+            if (replayQuota != null) {
+                replayQuota.releaseAll();
+                if (replayQuota.hasRefusedAllocation()) { // the script may have caught that error
                     call.dataAccess().refuseIfApplyingMasterData();
                 }
             }
@@ -169,7 +176,7 @@ public final class Scripts implements AutoCloseable {
     ///
     /// @return a task that must run when the script has ended
     private Runnable registerAsLongCommand(RunningScript script) {
-        var registration = longCommands.registerRunningCommand(script.holdsAllSlots);
+        var registration = longRunningCommands.registerRunningCommand(script.holdsAllSlots);
         var busyTimer =
                 timer.schedule(registration::markOverdue, busyReplyThresholdMs.getAsLong(), TimeUnit.MILLISECONDS);
         return () -> {
@@ -183,11 +190,11 @@ public final class Scripts implements AutoCloseable {
     /// @throws CommandException if none is running, or none can be stopped
     void kill(boolean killsFunctions) {
         boolean isAnyRunning = false;
-        boolean killed = false;
+        boolean wasAnyKilled = false;
         for (var script : runningScripts.all()) {
             if (script.isFunction == killsFunctions) {
                 isAnyRunning = true;
-                killed |= script.kill();
+                wasAnyKilled |= script.tryKill();
             }
         }
         if (!isAnyRunning) {
@@ -195,14 +202,14 @@ public final class Scripts implements AutoCloseable {
                     ? CommandException.NO_SCRIPT_RUNNING
                     : killsFunctions ? CommandException.BUSY_SCRIPT : CommandException.BUSY_FUNCTION;
         }
-        if (!killed) {
+        if (!wasAnyKilled) {
             throw CommandException.SCRIPT_UNKILLABLE;
         }
     }
 
     @Override
     public void close() {
-        runningScripts.forEach(script -> script.luaRun.stop());
+        runningScripts.forEachAndReportAny(script -> script.luaRun.stop());
         interrupter.close();
     }
 
@@ -212,7 +219,7 @@ public final class Scripts implements AutoCloseable {
         LuaCode.setCompiledFunctionsPaused(!MemoryCeiling.PROCESS.hasRoom(0));
         if (isAtMemoryLimit()) {
             for (var script : runningScripts.all()) {
-                if (System.nanoTime() - script.startedNs > TimeUnit.SECONDS.toNanos(1)) {
+                if (System.nanoTime() - script.startedAtNs > TimeUnit.SECONDS.toNanos(1)) {
                     script.killForOutOfMemory();
                 }
             }

@@ -26,21 +26,21 @@ record Sha1(long hexChunk0, long hexChunk1, long hexChunk2, long hexChunk3, long
     });
 
     /// Parses the SHA1 from a client, in either case; null if it is not valid.
-    static @Nullable Sha1 parseHex(Slice name) {
-        if (name.length() != HEX_LENGTH) {
+    static @Nullable Sha1 parseHex(Slice hexText) {
+        if (hexText.length() != HEX_LENGTH) {
             return null;
         }
-        long first = Memory.getLong(name.address());
-        long second = Memory.getLong(name.address() + 8);
-        long third = Memory.getLong(name.address() + 16);
-        long fourth = Memory.getLong(name.address() + 24);
-        long fifth = Memory.getLong(name.address() + 32);
-        boolean isText = hasNoControlCharacter(first)
+        long first = Memory.getLong(hexText.address());
+        long second = Memory.getLong(hexText.address() + 8);
+        long third = Memory.getLong(hexText.address() + 16);
+        long fourth = Memory.getLong(hexText.address() + 24);
+        long fifth = Memory.getLong(hexText.address() + 32);
+        boolean isPrintable = hasNoControlCharacter(first)
                 && hasNoControlCharacter(second)
                 && hasNoControlCharacter(third)
                 && hasNoControlCharacter(fourth)
                 && hasNoControlCharacter(fifth);
-        return isText
+        return isPrintable
                 ? new Sha1(
                         first | LOWER_CASE_BITS,
                         second | LOWER_CASE_BITS,
@@ -51,8 +51,8 @@ record Sha1(long hexChunk0, long hexChunk1, long hexChunk2, long hexChunk3, long
     }
 
     /// Whether none of eight bytes is a control character, which would become a digit when converted to lower case.
-    private static boolean hasNoControlCharacter(long bytes) {
-        return ((bytes | bytes >>> 1) & LOWER_CASE_BITS) == LOWER_CASE_BITS;
+    private static boolean hasNoControlCharacter(long eightCharacters) {
+        return ((eightCharacters | eightCharacters >>> 1) & LOWER_CASE_BITS) == LOWER_CASE_BITS;
     }
 
     static Sha1 ofContent(byte[] content) {

@@ -43,8 +43,8 @@ record Account(
     /// Returns this account with one more rule applied.
     ///
     /// @param rule the rule, with one character for each byte; a selector with its parentheses is one rule
-    /// @param initial the account that the rule `reset` returns to
-    Account withRule(String rule, CommandTable table, Account initial) throws RuleException {
+    /// @param initialAccount the account that the rule `reset` returns to
+    Account withRule(String rule, CommandTable table, Account initialAccount) throws RuleException {
         if (rule.isEmpty()) {
             throw RuleException.syntaxError();
         }
@@ -54,12 +54,12 @@ record Account(
             case '#' -> withPasswordHash(requireValidHash(operand));
             case '<' -> withoutPasswordHash(hash(operand));
             case '!' -> withoutPasswordHash(requireValidHash(operand));
-            case '(' -> withSelector(operand, table, initial);
-            default -> withKeywordRule(rule, table, initial);
+            case '(' -> withSelector(operand, table, initialAccount);
+            default -> withKeywordRule(rule, table, initialAccount);
         };
     }
 
-    private Account withKeywordRule(String rule, CommandTable table, Account initial) throws RuleException {
+    private Account withKeywordRule(String rule, CommandTable table, Account initialAccount) throws RuleException {
         return switch (Ascii.toLowerCase(rule)) {
             case "on" -> withEnabled(true);
             case "off" -> withEnabled(false);
@@ -68,7 +68,7 @@ record Account(
             case "skip-sanitize-payload" -> withPayloadSanitizing(false);
             case "sanitize-payload" -> withPayloadSanitizing(true);
             case "clearselectors" -> withPermissions(permissions, List.of());
-            case "reset" -> initial;
+            case "reset" -> initialAccount;
             default -> withPermissions(permissions.withRule(rule, table), selectors);
         };
     }
@@ -85,12 +85,12 @@ record Account(
         return new Account(isEnabled, takesAnyPassword, passwordHashes, skipsSanitizing, next, nextSelectors);
     }
 
-    private Account withSelector(String rest, CommandTable table, Account initial) throws RuleException {
-        if (!rest.endsWith(")")) {
+    private Account withSelector(String selectorText, CommandTable table, Account initialAccount) throws RuleException {
+        if (!selectorText.endsWith(")")) {
             throw RuleException.syntaxError();
         }
-        var selector = Permissions.NONE.withChannels(initial.permissions.channels());
-        for (var rule : rest.substring(0, rest.length() - 1).split(" ", -1)) {
+        var selector = Permissions.NONE.withChannels(initialAccount.permissions.channels());
+        for (var rule : selectorText.substring(0, selectorText.length() - 1).split(" ", -1)) {
             if (rule.endsWith(")")) {
                 throw RuleException.syntaxError(); // in a file, the selector would end here
             }
@@ -144,12 +144,12 @@ record Account(
 
     /// @param password with one character for each byte
     boolean acceptsPassword(String password) {
-        var given = hash(password).getBytes(StandardCharsets.US_ASCII);
-        boolean matches = takesAnyPassword;
+        var givenHash = hash(password).getBytes(StandardCharsets.US_ASCII);
+        boolean isPasswordValid = takesAnyPassword;
         for (var hash : passwordHashes) {
-            matches |= MessageDigest.isEqual(hash.getBytes(StandardCharsets.US_ASCII), given);
+            isPasswordValid |= MessageDigest.isEqual(hash.getBytes(StandardCharsets.US_ASCII), givenHash);
         }
-        return matches && isEnabled;
+        return isPasswordValid && isEnabled;
     }
 
     /// Whether a command without keys and channels is allowed.

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public final class AclCommands implements Family {
     private static final int DEFAULT_PASSWORD_BITS = 256;
     private static final int PASSWORD_BITS_MAX = 4096;
-    private static final int DEFAULT_LOG_COUNT = 10;
+    private static final int DEFAULT_LOG_ENTRY_COUNT = 10;
 
     /// How many copies of a user's text can exist while a reply is written.
     private static final int RULE_TEXT_COPIES_PER_REPLY = 4;
@@ -39,16 +39,17 @@ public final class AclCommands implements Family {
                     + " order to store users in the Redis configuration.";
 
     private final Users users;
-    private final AclLog log;
-    private final UserChanges userChanges;
+    private final AclLog denialLog;
+    private final UserChanges userChangeProposer;
     private final SecureRandom random = new SecureRandom();
     private final Supplier<CommandTable> commandTable;
 
     /// @param commandTable supplies the table of all commands
-    public AclCommands(Users users, AclLog log, UserChanges userChanges, Supplier<CommandTable> commandTable) {
+    public AclCommands(
+            Users users, AclLog denialLog, UserChanges userChangeProposer, Supplier<CommandTable> commandTable) {
         this.users = users;
-        this.log = log;
-        this.userChanges = userChanges;
+        this.denialLog = denialLog;
+        this.userChangeProposer = userChangeProposer;
         this.commandTable = commandTable;
     }
 
@@ -77,7 +78,7 @@ public final class AclCommands implements Family {
         for (int i = 3; i < call.count(); i++) {
             rules.add(Users.toLatin1(call.at(i)));
         }
-        userChanges.setUser(call, Users.toLatin1(call.at(2)), rules, commandTable.get());
+        userChangeProposer.setUser(call, Users.toLatin1(call.at(2)), rules, commandTable.get());
     }
 
     final Command aclDeluser = runs("acl|deluser username [username ...]", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -93,7 +94,7 @@ public final class AclCommands implements Family {
         for (int i = 2; i < call.count(); i++) {
             names.add(Users.toLatin1(call.at(i)));
         }
-        userChanges.removeUsers(call, names, commandTable.get());
+        userChangeProposer.removeUsers(call, names, commandTable.get());
     }
 
     final Command aclGetuser = runs("acl|getuser username", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -139,8 +140,8 @@ public final class AclCommands implements Family {
         reply.bulk(permissions.databases().toString());
     }
 
-    private static byte[] latin1Bytes(String latin) {
-        return latin.getBytes(StandardCharsets.ISO_8859_1);
+    private static byte[] latin1Bytes(String latin1Text) {
+        return latin1Text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     final Command aclList = runs("acl|list", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -150,11 +151,12 @@ public final class AclCommands implements Family {
 
     /// Replies with a line for each user.
     void aclList(Call call) {
-        var all = users.all();
-        long largestBytes = all.stream().mapToLong(AclUser::heapBytes).max().orElse(0);
+        var allUsers = users.all();
+        long largestBytes =
+                allUsers.stream().mapToLong(AclUser::heapBytes).max().orElse(0);
         call.memory().reserveHeap(RULE_TEXT_COPIES_PER_REPLY * largestBytes);
-        call.reply().array(all.size());
-        all.forEach(user -> call.reply().bulk(latin1Bytes(user.toString())));
+        call.reply().array(allUsers.size());
+        allUsers.forEach(user -> call.reply().bulk(latin1Bytes(user.toString())));
     }
 
     final Command aclUsers = runs("acl|users", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -164,9 +166,9 @@ public final class AclCommands implements Family {
 
     /// Replies with the names in order.
     void aclUsers(Call call) {
-        var all = users.all();
-        call.reply().array(all.size());
-        all.forEach(user -> call.reply().bulk(latin1Bytes(user.name())));
+        var allUsers = users.all();
+        call.reply().array(allUsers.size());
+        allUsers.forEach(user -> call.reply().bulk(latin1Bytes(user.name())));
     }
 
     final Command aclWhoami = runs("acl|whoami", NOSCRIPT, LOADING, STALE)
@@ -198,9 +200,9 @@ public final class AclCommands implements Family {
             }
             return;
         }
-        var word = call.at(2).toString();
+        var categoryName = call.at(2).toString();
         for (var category : Category.values()) {
-            if (category.protocolName().equals(Ascii.toLowerCase(word))) {
+            if (category.protocolName().equals(Ascii.toLowerCase(categoryName))) {
                 var commands = commandTable.get().allCommands().stream()
                         .filter(command -> command.categories().contains(category))
                         .toList();
@@ -209,7 +211,7 @@ public final class AclCommands implements Family {
                 return;
             }
         }
-        throw CommandException.error("Unknown category '" + word + "'");
+        throw CommandException.error("Unknown category '" + categoryName + "'");
     }
 
     final Command aclGenpass = runs("acl|genpass [bits:integer]", NOSCRIPT, LOADING, STALE)
@@ -228,10 +230,10 @@ public final class AclCommands implements Family {
                                 + " positive number up to " + PASSWORD_BITS_MAX);
             }
         }
-        int digits = (int) (bits + 3) / 4;
-        var bytes = new byte[(digits + 1) / 2];
+        int hexDigitCount = (int) (bits + 3) / 4;
+        var bytes = new byte[(hexDigitCount + 1) / 2];
         random.nextBytes(bytes);
-        call.reply().bulk(HexFormat.of().formatHex(bytes).substring(0, digits));
+        call.reply().bulk(HexFormat.of().formatHex(bytes).substring(0, hexDigitCount));
     }
 
     final Command aclLog = runs("acl|log [count|RESET]", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -243,15 +245,15 @@ public final class AclCommands implements Family {
     /// Replies with a map for each entry, the latest first; with RESET, replies with OK.
     void aclLog(Call call) {
         if (call.count() == 3 && call.at(2).is("RESET")) {
-            log.clear();
+            denialLog.clear();
             call.reply().ok();
             return;
         }
-        long count = DEFAULT_LOG_COUNT;
+        long count = DEFAULT_LOG_ENTRY_COUNT;
         if (call.count() > 2) {
             count = Math.clamp(call.longAt(2), 0, Integer.MAX_VALUE);
         }
-        var entries = log.latestEntries((int) count);
+        var entries = denialLog.latestEntries((int) count);
         call.reply().array(entries.size());
         entries.forEach(entry -> writeLogEntry(entry, call));
     }
@@ -260,25 +262,25 @@ public final class AclCommands implements Family {
         var reply = call.reply();
         reply.map(10);
         reply.bulk("count");
-        reply.integer(entry.count());
+        reply.integer(entry.repeatCount());
         reply.bulk("reason");
-        reply.bulk(entry.reason().logName());
+        reply.bulk(entry.reason().nameInAclLog());
         reply.bulk("context");
         reply.bulk(Ascii.toLowerCase(entry.context().name()));
         reply.bulk("object");
         reply.bulk(latin1Bytes(entry.deniedObject()));
         reply.bulk("username");
-        reply.bulk(latin1Bytes(entry.user()));
+        reply.bulk(latin1Bytes(entry.userName()));
         reply.bulk("age-seconds");
-        reply.real((call.nowMs() - entry.createdMs()) / 1000.0);
+        reply.real((call.nowMs() - entry.createdAtMs()) / 1000.0);
         reply.bulk("client-info");
         reply.bulk(latin1Bytes(entry.clientInfo()));
         reply.bulk("entry-id");
         reply.integer(entry.id());
         reply.bulk("timestamp-created");
-        reply.integer(entry.createdMs());
+        reply.integer(entry.createdAtMs());
         reply.bulk("timestamp-last-updated");
-        reply.integer(entry.updatedMs());
+        reply.integer(entry.updatedAtMs());
     }
 
     final Command aclDryrun = runs("acl|dryrun username command [arg [arg ...]]", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -301,12 +303,12 @@ public final class AclCommands implements Family {
         if (subcommand == null && command.hasSubcommands() && call.count() > 4) {
             throw CommandException.error("Command '" + call.at(3) + "' not found");
         }
-        var meant = subcommand == null ? command : subcommand;
-        if (!meant.acceptsArgumentCount(call.count() - 3)) {
-            throw CommandException.wrongNumberOfArguments(meant.name);
+        var checkedCommand = subcommand == null ? command : subcommand;
+        if (!checkedCommand.acceptsArgumentCount(call.count() - 3)) {
+            throw CommandException.wrongNumberOfArguments(checkedCommand.name);
         }
         var denial = user.findDenial(
-                meant, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.beginCheck());
+                checkedCommand, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.beginCheck());
         if (denial == null) {
             call.reply().ok();
         } else {
@@ -323,7 +325,7 @@ public final class AclCommands implements Family {
     /// that subscribe to a channel which is no longer allowed.
     void aclLoad(Call call) {
         try {
-            userChanges.loadAclFile(call, requireAclFile(), commandTable.get());
+            userChangeProposer.loadAclFile(call, requireAclFile(), commandTable.get());
         } catch (IOException e) {
             throw CommandException.error("Error loading ACLs, opening file: " + e.getMessage());
         }
@@ -338,7 +340,7 @@ public final class AclCommands implements Family {
     /// Replies with OK when the file is on disk.
     void aclSave(Call call) {
         try {
-            userChanges.saveAclFile(requireAclFile());
+            userChangeProposer.saveAclFile(requireAclFile());
         } catch (IOException e) {
             throw CommandException.error(
                     "There was an error trying to save the ACLs. Please check the server logs for more"
@@ -348,7 +350,7 @@ public final class AclCommands implements Family {
     }
 
     private AclFile requireAclFile() {
-        var file = userChanges.aclFile();
+        var file = userChangeProposer.aclFile();
         if (file == null) {
             throw CommandException.error(NO_ACL_FILE_MESSAGE);
         }

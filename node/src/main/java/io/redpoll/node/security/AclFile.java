@@ -22,10 +22,10 @@ public final class AclFile {
     ///
     /// @throws CommandException with the first line that is not valid
     public List<List<String>> readUserLines() throws IOException {
-        var users = new ArrayList<List<String>>();
-        var text = Files.readAllLines(path, StandardCharsets.ISO_8859_1);
-        for (int i = 0; i < text.size(); i++) {
-            var line = text.get(i).strip();
+        var userLines = new ArrayList<List<String>>();
+        var lines = Files.readAllLines(path, StandardCharsets.ISO_8859_1);
+        for (int i = 0; i < lines.size(); i++) {
+            var line = lines.get(i).strip();
             if (line.isEmpty() || line.startsWith("#")) {
                 continue;
             }
@@ -33,9 +33,9 @@ public final class AclFile {
             if (words.size() < 2 || !words.getFirst().equals("user")) {
                 throw unusableFileError((i + 1) + ": should start with user keyword, followed by the username");
             }
-            users.add(words.subList(1, words.size()));
+            userLines.add(words.subList(1, words.size()));
         }
-        return users;
+        return userLines;
     }
 
     /// An error that says why the file cannot be used.

@@ -22,28 +22,28 @@ public final class AclLog {
     private final Clock clock;
     private final AuditLog auditLog;
     private final RecentEntries<Entry> entries = new RecentEntries<>(
-            entry -> (long) entry.deniedObject.length() + entry.user.length() + entry.clientInfo.length());
+            entry -> (long) entry.deniedObject.length() + entry.userName.length() + entry.clientInfo.length());
     private final Map<Denial.Reason, LongAdder> denialCounts = new EnumMap<>(Denial.Reason.class);
-    private long nextId;
+    private long nextEntryId;
 
     /// One refusal, or several equal ones.
     ///
     /// @param clientInfo in the format of CLIENT LIST, at the last refusal
     record Entry(
             long id,
-            long count,
+            long repeatCount,
             Denial.Reason reason,
             Authorization.Context context,
             String deniedObject,
-            String user,
-            long createdMs,
-            long updatedMs,
+            String userName,
+            long createdAtMs,
+            long updatedAtMs,
             String clientInfo) {
-        boolean isSameDenial(Denial denial, Authorization.Context otherContext, String otherUser) {
+        boolean isSameDenial(Denial denial, Authorization.Context otherContext, String otherUserName) {
             return reason == denial.reason()
                     && context == otherContext
                     && deniedObject.equals(denial.deniedObject())
-                    && user.equals(otherUser);
+                    && userName.equals(otherUserName);
         }
     }
 
@@ -59,56 +59,56 @@ public final class AclLog {
         }
     }
 
-    /// How often something was refused for this reason since the start, or since [#resetCounts()].
+    /// How often something was refused for this reason since the start, or since [#resetDenialCounts()].
     public long denialCount(Denial.Reason reason) {
         return Objects.requireNonNull(denialCounts.get(reason)).sum();
     }
 
     /// Resets the counters of refusals, for CONFIG RESETSTAT.
-    public void resetCounts() {
+    public void resetDenialCounts() {
         denialCounts.values().forEach(LongAdder::reset);
     }
 
     /// Logs a successful login.
-    void logLogin(String user, Session client) {
-        auditLog.logLogin(client, user, true);
+    void logLogin(String userName, Session client) {
+        auditLog.logLogin(client, userName, true);
     }
 
     /// Logs a refusal.
-    void logDenial(Denial denial, Authorization.Context context, String user, Session client) {
+    void logDenial(Denial denial, Authorization.Context context, String userName, Session client) {
         Objects.requireNonNull(denialCounts.get(denial.reason())).increment();
         if (denial.reason() == Denial.Reason.AUTH) {
-            auditLog.logLogin(client, user, false);
+            auditLog.logLogin(client, userName, false);
         } else {
             auditLog.logDenial(client, denial);
         }
-        var description = describeClient.apply(client);
+        var clientInfo = describeClient.apply(client);
         long nowMs = clock.nowMs();
         synchronized (this) {
-            var before = entries.removeNewestMatch(entry ->
-                    entry.isSameDenial(denial, context, user) && nowMs - entry.updatedMs <= GROUPING_WINDOW_MS);
+            var groupedEntry = entries.removeNewestMatch(entry ->
+                    entry.isSameDenial(denial, context, userName) && nowMs - entry.updatedAtMs <= GROUPING_WINDOW_MS);
             entries.add(
-                    before == null
+                    groupedEntry == null
                             ? new Entry(
-                                    nextId++,
+                                    nextEntryId++,
                                     1,
                                     denial.reason(),
                                     context,
                                     denial.deniedObject(),
-                                    user,
+                                    userName,
                                     nowMs,
                                     nowMs,
-                                    description)
+                                    clientInfo)
                             : new Entry(
-                                    before.id,
-                                    before.count + 1,
-                                    before.reason,
+                                    groupedEntry.id,
+                                    groupedEntry.repeatCount + 1,
+                                    groupedEntry.reason,
                                     context,
-                                    before.deniedObject,
-                                    user,
-                                    before.createdMs,
+                                    groupedEntry.deniedObject,
+                                    userName,
+                                    groupedEntry.createdAtMs,
                                     nowMs,
-                                    description),
+                                    clientInfo),
                     entriesMax.getAsInt());
         }
     }

@@ -20,7 +20,7 @@ public final class AclUser implements Authorization.UserWithRules {
     private static final int OBJECT_OVERHEAD_BYTES = 192;
     private static final int NAME_LENGTH_AFTER_REMOVAL_MAX = 256;
 
-    private final AclLog log;
+    private final AclLog denialLog;
     private volatile String name;
     private volatile Account account;
 
@@ -34,9 +34,9 @@ public final class AclUser implements Authorization.UserWithRules {
     @GuardedBy("this")
     private @Nullable List<String> configLineTokens;
 
-    AclUser(String name, AclLog log, Account account) {
+    AclUser(String name, AclLog denialLog, Account account) {
         this.name = name;
-        this.log = log;
+        this.denialLog = denialLog;
         this.account = account;
         this.isUnrestricted = account.permissions().allowsEverything();
         this.heapBytes = heapBytesWithoutRules(name) + account.heapBytes();
@@ -56,13 +56,13 @@ public final class AclUser implements Authorization.UserWithRules {
         return account;
     }
 
-    synchronized void setAccount(Account next) {
+    synchronized void setAccount(Account newAccount) {
         configLineTokens = null;
         // A command that runs at the same time is checked by the old rules or by the new ones, but never unchecked.
         isUnrestricted = false;
-        account = next;
-        isUnrestricted = next.permissions().allowsEverything();
-        heapBytes = heapBytesWithoutRules(name) + next.heapBytes();
+        account = newAccount;
+        isUnrestricted = newAccount.permissions().allowsEverything();
+        heapBytes = heapBytesWithoutRules(name) + newAccount.heapBytes();
     }
 
     /// Drops all rules and most of a long name. The user is not charged any more, but a connection that closes slowly,
@@ -86,8 +86,8 @@ public final class AclUser implements Authorization.UserWithRules {
 
     @Override
     public boolean needsNoPassword() {
-        var now = account;
-        return now.takesAnyPassword() && now.isEnabled();
+        var currentAccount = account;
+        return currentAccount.takesAnyPassword() && currentAccount.isEnabled();
     }
 
     @Override
@@ -110,7 +110,7 @@ public final class AclUser implements Authorization.UserWithRules {
         if (matcher.isWorkLimitExceeded()) {
             return CommandException.error("Too many keys or channels to compare with the ACL patterns of this user");
         }
-        log.logDenial(
+        denialLog.logDenial(
                 denial,
                 context == Context.EXEC ? Context.MULTI : context,
                 name,
@@ -120,28 +120,29 @@ public final class AclUser implements Authorization.UserWithRules {
 
     /// Why the user may not run a command; null if it may.
     ///
-    /// @param positions scratch space
+    /// @param keyPositions scratch space
     @Nullable
-    Denial findDenial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
-        var now = account;
-        var denial = now.permissions().findDenial(command, call, database, positions, matcher);
-        for (var selector : now.selectors()) {
+    Denial findDenial(
+            Command command, Arguments call, int database, KeyPositions keyPositions, PatternMatcher matcher) {
+        var currentAccount = account;
+        var denial = currentAccount.permissions().findDenial(command, call, database, keyPositions, matcher);
+        for (var selector : currentAccount.selectors()) {
             if (denial == null) {
                 return null;
             }
-            var other = selector.findDenial(command, call, database, positions, matcher);
-            denial = other == null || other.takesPrecedenceOver(denial) ? other : denial;
+            var selectorDenial = selector.findDenial(command, call, database, keyPositions, matcher);
+            denial = selectorDenial == null || selectorDenial.takesPrecedenceOver(denial) ? selectorDenial : denial;
         }
         return denial;
     }
 
     /// Whether the user may subscribe to a channel or to a pattern.
-    public boolean maySubscribe(Slice name, boolean isPattern) {
-        var now = account;
+    public boolean maySubscribe(Slice channelName, boolean isPattern) {
+        var currentAccount = account;
         var matcher = PatternMatcher.beginCheck();
-        return now.permissions().channels().allowsChannel(name, isPattern, matcher)
-                || now.selectors().stream()
-                        .anyMatch(selector -> selector.channels().allowsChannel(name, isPattern, matcher));
+        return currentAccount.permissions().channels().allowsChannel(channelName, isPattern, matcher)
+                || currentAccount.selectors().stream()
+                        .anyMatch(selector -> selector.channels().allowsChannel(channelName, isPattern, matcher));
     }
 
     @Override
@@ -158,10 +159,10 @@ public final class AclUser implements Authorization.UserWithRules {
 
     @Override
     public boolean mayReadEveryKey(Call call) {
-        var now = account;
+        var currentAccount = account;
         var matcher = PatternMatcher.beginCheck();
-        return mayReadEveryKey(now.permissions(), call, matcher)
-                || now.selectors().stream().anyMatch(selector -> mayReadEveryKey(selector, call, matcher));
+        return mayReadEveryKey(currentAccount.permissions(), call, matcher)
+                || currentAccount.selectors().stream().anyMatch(selector -> mayReadEveryKey(selector, call, matcher));
     }
 
     private static boolean mayReadEveryKey(Permissions permissions, Call call, PatternMatcher matcher) {

@@ -38,12 +38,12 @@ public final class AuditLog implements AutoCloseable {
     static final int DENIAL_CHARS_PER_MINUTE_MAX = 128 << 10;
 
     /// Marks the end of the queue, for the writing thread.
-    private static final String END_OF_QUEUE = "";
+    private static final String END_OF_QUEUE_MARKER = "";
 
     private final Clock clock;
     private final BlockingQueue<String> queuedLines = new LinkedBlockingQueue<>();
     private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(RecentEntries.HEAP_BYTES_MAX);
-    private final AtomicLong droppedLines = new AtomicLong();
+    private final AtomicLong droppedLineCount = new AtomicLong();
     private final @Nullable Thread writerThread;
 
     // Separate, so that a client without a login cannot hide what users were refused.
@@ -75,11 +75,11 @@ public final class AuditLog implements AutoCloseable {
     }
 
     /// Logs an attempt to log in.
-    void logLogin(Session client, String user, boolean isAdmitted) {
+    void logLogin(Session client, String userName, boolean isSuccessful) {
         if (isEnabled()) {
-            var entry = newEntry(isAdmitted ? "login" : "login-refused", client);
-            entry.addProperty("user", decodeAsUtf8(user));
-            if (isAdmitted) {
+            var entry = newEntry(isSuccessful ? "login" : "login-refused", client);
+            entry.addProperty("user", decodeAsUtf8(userName));
+            if (isSuccessful) {
                 enqueue(entry.toString());
             } else {
                 enqueueThrottled(entry.toString(), refusedLoginThrottle);
@@ -91,7 +91,7 @@ public final class AuditLog implements AutoCloseable {
     void logDenial(Session client, Denial denial) {
         if (isEnabled()) {
             var entry = newEntry("refusal", client);
-            entry.addProperty("reason", denial.reason().logName());
+            entry.addProperty("reason", denial.reason().nameInAclLog());
             entry.addProperty("object", decodeAsUtf8(denial.deniedObject()));
             enqueueThrottled(entry.toString(), denialThrottle);
         }
@@ -120,15 +120,15 @@ public final class AuditLog implements AutoCloseable {
         return entry;
     }
 
-    private static String decodeAsUtf8(String latin) {
-        return new String(latin.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    private static String decodeAsUtf8(String latin1Text) {
+        return new String(latin1Text.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
     private void enqueueThrottled(String line, LogThrottle throttle) {
         if (throttle.tryAcquire(line.length())) {
             enqueue(line);
         } else {
-            droppedLines.incrementAndGet();
+            droppedLineCount.incrementAndGet();
         }
     }
 
@@ -136,7 +136,7 @@ public final class AuditLog implements AutoCloseable {
         if (heapAccount.tryCharge(heapBytesOf(line))) {
             queuedLines.add(line);
         } else {
-            droppedLines.incrementAndGet();
+            droppedLineCount.incrementAndGet();
         }
     }
 
@@ -146,11 +146,11 @@ public final class AuditLog implements AutoCloseable {
 
     private void runWriterLoop(FileChannel file) {
         try (file) {
-            for (var line = queuedLines.take(); !line.equals(END_OF_QUEUE); line = queuedLines.take()) {
+            for (var line = queuedLines.take(); !line.equals(END_OF_QUEUE_MARKER); line = queuedLines.take()) {
                 heapAccount.release(heapBytesOf(line));
                 writeDroppedLineCount(file);
                 if (!tryWrite(file, line)) {
-                    droppedLines.incrementAndGet();
+                    droppedLineCount.incrementAndGet();
                 }
             }
             writeDroppedLineCount(file);
@@ -162,9 +162,9 @@ public final class AuditLog implements AutoCloseable {
     }
 
     private void writeDroppedLineCount(FileChannel file) {
-        long missing = droppedLines.get();
-        if (missing > 0 && tryWrite(file, "{\"event\":\"lost\",\"lines\":" + missing + "}")) {
-            droppedLines.addAndGet(-missing);
+        long droppedCount = droppedLineCount.get();
+        if (droppedCount > 0 && tryWrite(file, "{\"event\":\"lost\",\"lines\":" + droppedCount + "}")) {
+            droppedLineCount.addAndGet(-droppedCount);
         }
     }
 
@@ -192,7 +192,7 @@ public final class AuditLog implements AutoCloseable {
             return;
         }
         try {
-            queuedLines.add(END_OF_QUEUE);
+            queuedLines.add(END_OF_QUEUE_MARKER);
             writerThread.join();
             queuedLines.clear(); // clients may have added more after the end
             heapAccount.release(heapAccount.usedBytes());

@@ -30,12 +30,12 @@ final class ChannelRules {
 
     /// @param isPattern whether the name is a pattern to subscribe to: it must be literally allowed, because it is
     ///     unknown which channels it will match
-    boolean allowsChannel(Slice name, boolean isPattern, PatternMatcher matcher) {
+    boolean allowsChannel(Slice channelName, boolean isPattern, PatternMatcher matcher) {
         if (allowsAll) {
             return true;
         }
         for (var pattern : patterns) {
-            if (isPattern ? matcher.equalsLiterally(pattern, name) : matcher.matches(pattern, name)) {
+            if (isPattern ? matcher.equalsLiterally(pattern, channelName) : matcher.matches(pattern, channelName)) {
                 return true;
             }
         }
@@ -55,9 +55,9 @@ final class ChannelRules {
             return this;
         }
         Permissions.requireBelowRuleLimit(patterns.size());
-        var next = new ArrayList<>(patterns);
-        next.add(new GlobPattern(pattern));
-        return new ChannelRules(false, List.copyOf(next));
+        var newPatterns = new ArrayList<>(patterns);
+        newPatterns.add(new GlobPattern(pattern));
+        return new ChannelRules(false, List.copyOf(newPatterns));
     }
 
     /// An estimate of the heap that the rules take.

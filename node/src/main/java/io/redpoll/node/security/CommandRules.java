@@ -69,10 +69,10 @@ final class CommandRules {
         if (allowsWithAnyArguments(command)) {
             return true;
         }
-        var words = allowedFirstArguments.get(command.id());
-        return words != null
+        var firstArguments = allowedFirstArguments.get(command.id());
+        return firstArguments != null
                 && call.count() > 1
-                && words.stream().anyMatch(word -> call.at(1).is(word));
+                && firstArguments.stream().anyMatch(word -> call.at(1).is(word));
     }
 
     /// Whether a command is allowed with any arguments.
@@ -84,45 +84,48 @@ final class CommandRules {
     ///
     /// @param rule a plus or a minus, then the name of a command, of a subcommand or of a category
     CommandRules withRule(String rule, CommandTable table) throws RuleException {
-        boolean allows = rule.charAt(0) == '+';
+        boolean isAllowRule = rule.charAt(0) == '+';
         var name = Ascii.toLowerCase(rule.substring(1));
         if (name.equals(ALL_CATEGORY)) {
-            return allows ? EVERYTHING : NONE;
+            return isAllowRule ? EVERYTHING : NONE;
         }
-        var next = new BitSet();
+        var newAllowedIds = new BitSet();
         if (allowsAll) {
-            next.set(0, table.allCommands().size());
+            newAllowedIds.set(0, table.allCommands().size());
         } else {
-            next.or(allowedCommandIds);
+            newAllowedIds.or(allowedCommandIds);
         }
-        var words = new HashMap<>(allowedFirstArguments);
+        var firstArguments = new HashMap<>(allowedFirstArguments);
         var category = findCategory(name);
         var command = table.find(name);
         if (category != null) {
             table.allCommands().stream()
                     .filter(member -> member.categories().contains(category))
-                    .forEach(member -> setAllowed(member, allows, next, words));
+                    .forEach(member -> setAllowed(member, isAllowRule, newAllowedIds, firstArguments));
         } else if (command != null) {
-            setAllowed(command, allows, next, words);
-            command.subcommands().forEach(subcommand -> setAllowed(subcommand, allows, next, words));
+            setAllowed(command, isAllowRule, newAllowedIds, firstArguments);
+            command.subcommands()
+                    .forEach(subcommand -> setAllowed(subcommand, isAllowRule, newAllowedIds, firstArguments));
         } else if (AbsentCommands.contains(name, table)) {
             Permissions.requireBelowRuleLimit(rules.size()); // the rule has no effect here, but is listed
         } else {
-            allowFirstArgument(name, allows, table, words);
+            allowFirstArgument(name, isAllowRule, table, firstArguments);
             // Rules that a later one has revoked count, too, because they are saved and loaded again.
-            var added = "+" + name;
-            var others = rules.stream().filter(known -> known.text.contains("|") && !known.text.equals(added));
-            Permissions.requireBelowRuleLimit((int) others.count());
+            var addedRule = "+" + name;
+            var otherFirstArgumentRules =
+                    rules.stream().filter(known -> known.text.contains("|") && !known.text.equals(addedRule));
+            Permissions.requireBelowRuleLimit((int) otherFirstArgumentRules.count());
         }
-        var list = rulesWith((allows ? "+" : "-") + name);
+        var newRules = rulesWith((isAllowRule ? "+" : "-") + name);
         // The first rule is about all commands.
-        boolean isAll = list.stream().allMatch(known -> known.text.startsWith("+"));
-        return new CommandRules(isAll, next, Map.copyOf(words), list);
+        boolean allowsEveryCommand = newRules.stream().allMatch(known -> known.text.startsWith("+"));
+        return new CommandRules(allowsEveryCommand, newAllowedIds, Map.copyOf(firstArguments), newRules);
     }
 
-    private static void setAllowed(Command command, boolean allows, BitSet allowed, Map<Integer, List<String>> words) {
-        allowed.set(command.id(), allows);
-        words.remove(command.id());
+    private static void setAllowed(
+            Command command, boolean isAllowRule, BitSet allowedIds, Map<Integer, List<String>> firstArguments) {
+        allowedIds.set(command.id(), isAllowRule);
+        firstArguments.remove(command.id());
     }
 
     private static @Nullable Category findCategory(String name) {
@@ -136,28 +139,29 @@ final class CommandRules {
 
     /// Allows a command without subcommands for one first argument, as in `+select|0`.
     private static void allowFirstArgument(
-            String name, boolean allows, CommandTable table, Map<Integer, List<String>> words) throws RuleException {
-        int bar = name.indexOf('|');
-        var command = bar < 0 ? null : table.find(name.substring(0, bar));
-        if (command == null || !allows) {
+            String name, boolean isAllowRule, CommandTable table, Map<Integer, List<String>> firstArguments)
+            throws RuleException {
+        int separatorIndex = name.indexOf('|');
+        var command = separatorIndex < 0 ? null : table.find(name.substring(0, separatorIndex));
+        if (command == null || !isAllowRule) {
             throw new RuleException(RuleException.UNKNOWN_COMMAND_MESSAGE);
         }
-        int secondBar = name.indexOf('|', bar + 1);
-        if (secondBar > 0 && table.find(name.substring(0, secondBar)) != null) {
+        int secondSeparatorIndex = name.indexOf('|', separatorIndex + 1);
+        if (secondSeparatorIndex > 0 && table.find(name.substring(0, secondSeparatorIndex)) != null) {
             throw new RuleException("Allowing first-arg of a subcommand is not supported");
         }
-        if (secondBar > 0 || command.hasSubcommands()) {
+        if (secondSeparatorIndex > 0 || command.hasSubcommands()) {
             throw new RuleException(RuleException.UNKNOWN_COMMAND_MESSAGE);
         }
-        if (bar == name.length() - 1) {
+        if (separatorIndex == name.length() - 1) {
             throw RuleException.syntaxError();
         }
-        var argument = name.substring(bar + 1);
+        var argument = name.substring(separatorIndex + 1);
         Permissions.requireValidName(argument);
-        var all = new ArrayList<>(words.getOrDefault(command.id(), List.of()));
-        if (!all.contains(argument)) {
-            all.add(argument);
-            words.put(command.id(), all);
+        var allowedArguments = new ArrayList<>(firstArguments.getOrDefault(command.id(), List.of()));
+        if (!allowedArguments.contains(argument)) {
+            allowedArguments.add(argument);
+            firstArguments.put(command.id(), allowedArguments);
         }
     }
 
@@ -165,16 +169,16 @@ final class CommandRules {
     /// subcommands.
     private List<Rule> rulesWith(String rule) {
         var name = rule.substring(1);
-        var next = new ArrayList<Rule>();
-        for (var earlier : rules) {
-            boolean isReplaced = earlier.text.startsWith(name, 1)
-                    && (earlier.text.length() == rule.length() || earlier.text.charAt(rule.length()) == '|');
+        var newRules = new ArrayList<Rule>();
+        for (var earlierRule : rules) {
+            boolean isReplaced = earlierRule.text.startsWith(name, 1)
+                    && (earlierRule.text.length() == rule.length() || earlierRule.text.charAt(rule.length()) == '|');
             if (!isReplaced) {
-                next.add(earlier);
+                newRules.add(earlierRule);
             }
         }
-        next.add(new Rule(rule));
-        return List.copyOf(next);
+        newRules.add(new Rule(rule));
+        return List.copyOf(newRules);
     }
 
     /// An estimate of the heap that the rules take.

@@ -23,72 +23,73 @@ public final class ConfiguredUsers {
     private static final Logger LOG = Logger.getLogger(ConfiguredUsers.class.getName());
     private static final String FILE_NAME = "users.loaded";
 
-    private final Path file;
+    private final Path loadedUsersFile;
 
     /// The users at the start, by name.
-    private final Map<String, String> linesAtStart;
+    private final Map<String, String> aclLinesAtStartByName;
 
-    private Map<String, String> configuredLines;
+    private Map<String, String> configuredAclLinesByName;
 
     /// The names of the users that were added, changed or removed, as long as the cluster does not have these edits.
-    private volatile Set<String> editedNames = Set.of();
+    private volatile Set<String> locallyEditedUserNames = Set.of();
 
     /// @param directory belongs to this node alone
     /// @param users as the configuration describes them
-    /// @param describesDefault whether `aclfile` or a line of the configuration describes the default user
-    public ConfiguredUsers(Path directory, Users users, boolean describesDefault) throws IOException {
-        file = directory.resolve(FILE_NAME);
-        linesAtStart =
+    /// @param isDefaultUserConfigured whether `aclfile` or a line of the configuration describes the default user
+    public ConfiguredUsers(Path directory, Users users, boolean isDefaultUserConfigured) throws IOException {
+        loadedUsersFile = directory.resolve(FILE_NAME);
+        aclLinesAtStartByName =
                 indexByName(users.all().stream().map(AclUser::nameAndRules).toList());
-        configuredLines = new TreeMap<>(linesAtStart);
-        if (!describesDefault) {
-            configuredLines.remove(Users.DEFAULT_USER_NAME);
+        configuredAclLinesByName = new TreeMap<>(aclLinesAtStartByName);
+        if (!isDefaultUserConfigured) {
+            configuredAclLinesByName.remove(Users.DEFAULT_USER_NAME);
         }
-        if (!Files.exists(file)) {
+        if (!Files.exists(loadedUsersFile)) {
             writeFile();
             return;
         }
-        var loaded = indexByName(Files.readAllLines(file, StandardCharsets.ISO_8859_1));
-        var names = new TreeSet<>(loaded.keySet());
-        names.addAll(configuredLines.keySet());
-        names.removeIf(name -> Objects.equals(loaded.get(name), configuredLines.get(name)));
-        editedNames = names;
+        var linesOfLastStart = indexByName(Files.readAllLines(loadedUsersFile, StandardCharsets.ISO_8859_1));
+        var names = new TreeSet<>(linesOfLastStart.keySet());
+        names.addAll(configuredAclLinesByName.keySet());
+        names.removeIf(name -> Objects.equals(linesOfLastStart.get(name), configuredAclLinesByName.get(name)));
+        locallyEditedUserNames = names;
         if (!names.isEmpty()) {
             LOG.log(Level.INFO, "These users were edited in the configuration, and take effect now: {0}", names);
         }
     }
 
     private static Map<String, String> indexByName(List<String> lines) {
-        var users = new TreeMap<String, String>();
-        lines.forEach(line -> users.put(line.split(" ", 2)[0], line));
-        return users;
+        var linesByName = new TreeMap<String, String>();
+        lines.forEach(line -> linesByName.put(line.split(" ", 2)[0], line));
+        return linesByName;
     }
 
-    Set<String> editedNames() {
-        return editedNames;
+    Set<String> locallyEditedUserNames() {
+        return locallyEditedUserNames;
     }
 
     /// Applies the edits to the lines of the cluster's users.
-    List<String> applyEditsTo(List<String> lines) {
-        var users = indexByName(lines);
-        editedNames.forEach(name -> users.compute(name, (same, line) -> linesAtStart.get(name)));
-        return List.copyOf(users.values());
+    List<String> applyLocalEditsTo(List<String> lines) {
+        var linesByName = indexByName(lines);
+        locallyEditedUserNames.forEach(
+                name -> linesByName.compute(name, (same, line) -> aclLinesAtStartByName.get(name)));
+        return List.copyOf(linesByName.values());
     }
 
     /// Called when the cluster has the edits. Returns false if there were none.
-    synchronized boolean clearEdits() {
-        if (editedNames.isEmpty()) {
+    synchronized boolean clearLocalEdits() {
+        if (locallyEditedUserNames.isEmpty()) {
             return false;
         }
-        editedNames = Set.of();
+        locallyEditedUserNames = Set.of();
         saveOrWarn();
         return true;
     }
 
     /// Called when the configuration was loaded or written.
     synchronized void replaceConfiguredLines(List<String> lines) {
-        configuredLines = indexByName(lines);
-        if (editedNames.isEmpty()) {
+        configuredAclLinesByName = indexByName(lines);
+        if (locallyEditedUserNames.isEmpty()) {
             saveOrWarn();
         }
     }
@@ -100,11 +101,13 @@ public final class ConfiguredUsers {
             LOG.log(
                     Level.WARNING,
                     "Cannot write {0}: {1}. The next start applies the configured users to the cluster again",
-                    new Object[] {file, e.getMessage()});
+                    new Object[] {loadedUsersFile, e.getMessage()});
         }
     }
 
     private void writeFile() throws IOException {
-        DurableFile.write(file, String.join("\n", configuredLines.values()).getBytes(StandardCharsets.ISO_8859_1));
+        DurableFile.write(
+                loadedUsersFile,
+                String.join("\n", configuredAclLinesByName.values()).getBytes(StandardCharsets.ISO_8859_1));
     }
 }

@@ -18,27 +18,27 @@ final class DatabaseRules {
     private static final long HEAP_BYTES_PER_DATABASE = 64;
 
     /// The allowed databases; null if all are allowed.
-    private final @Nullable Set<Integer> databases;
+    private final @Nullable Set<Integer> allowedDatabases;
 
-    private DatabaseRules(@Nullable Set<Integer> databases) {
-        this.databases = databases;
+    private DatabaseRules(@Nullable Set<Integer> allowedDatabases) {
+        this.allowedDatabases = allowedDatabases;
     }
 
     boolean allowsAll() {
-        return databases == null;
+        return allowedDatabases == null;
     }
 
     private boolean allowsDatabase(long database) {
-        return databases == null || (database == (int) database && databases.contains((int) database));
+        return allowedDatabases == null || (database == (int) database && allowedDatabases.contains((int) database));
     }
 
     /// Whether a command may run. The user needs access to the databases that the arguments name and, if the command
     /// works on data, to the selected database.
     boolean allowsCall(Command command, Arguments call, int selectedDatabase) {
-        if (databases == null) {
+        if (allowedDatabases == null) {
             return true;
         }
-        boolean usesSelected =
+        boolean usesSelectedDatabase =
                 command.isRead || command.isWrite || command.hasKeys() || command.group() == Group.SCRIPTING;
         return switch (command.name) {
             case "select" -> allowsDatabase(call.at(1));
@@ -46,7 +46,7 @@ final class DatabaseRules {
             case "swapdb" -> allowsDatabase(call.at(1)) && allowsDatabase(call.at(2));
             case "move" -> allowsDatabase(selectedDatabase) && allowsDatabase(call.at(2));
             case "copy" -> allowsDatabase(selectedDatabase) && allowsCopyTarget(call);
-            default -> !usesSelected || allowsDatabase(selectedDatabase);
+            default -> !usesSelectedDatabase || allowsDatabase(selectedDatabase);
         };
     }
 
@@ -66,31 +66,31 @@ final class DatabaseRules {
 
     /// Parses a rule with databases, which replaces the previous one.
     ///
-    /// @param numbers the database numbers, separated by commas
-    static DatabaseRules parse(String numbers) throws RuleException {
-        var databases = new LinkedHashSet<Integer>();
-        for (var number : numbers.split(",", -1)) {
+    /// @param commaSeparatedNumbers the database numbers, separated by commas
+    static DatabaseRules parse(String commaSeparatedNumbers) throws RuleException {
+        var allowedDatabases = new LinkedHashSet<Integer>();
+        for (var number : commaSeparatedNumbers.split(",", -1)) {
             if (!number.matches("\\d{1,9}")) {
                 throw RuleException.syntaxError();
             }
-            databases.add(Integer.parseInt(number));
+            allowedDatabases.add(Integer.parseInt(number));
         }
-        return new DatabaseRules(databases);
+        return new DatabaseRules(allowedDatabases);
     }
 
     /// An estimate of the heap that the rules take.
     long heapBytes() {
-        return databases == null ? 0 : HEAP_BYTES_PER_DATABASE * databases.size();
+        return allowedDatabases == null ? 0 : HEAP_BYTES_PER_DATABASE * allowedDatabases.size();
     }
 
     /// The format of ACL GETUSER.
     @Override
     public String toString() {
-        if (databases == null) {
+        if (allowedDatabases == null) {
             return "alldbs";
         }
-        return databases.isEmpty()
+        return allowedDatabases.isEmpty()
                 ? "resetdbs"
-                : databases.stream().map(String::valueOf).collect(Collectors.joining(",", "db=", ""));
+                : allowedDatabases.stream().map(String::valueOf).collect(Collectors.joining(",", "db=", ""));
     }
 }

@@ -21,7 +21,7 @@ public record Denial(Reason reason, String deniedObject, int argumentIndex) {
         CHANNEL;
 
         /// The name in ACL LOG.
-        String logName() {
+        String nameInAclLog() {
             return Ascii.toLowerCase(name());
         }
     }
@@ -34,8 +34,8 @@ public record Denial(Reason reason, String deniedObject, int argumentIndex) {
     private static final int OBJECT_NAME_BYTES_MAX = 1024;
 
     static Denial of(Reason reason, Slice name, int argumentIndex) {
-        var begin = new Slice().point(name.address(), Math.min(name.length(), OBJECT_NAME_BYTES_MAX));
-        return new Denial(reason, new String(begin.toBytes(), StandardCharsets.ISO_8859_1), argumentIndex);
+        var truncatedName = new Slice().point(name.address(), Math.min(name.length(), OBJECT_NAME_BYTES_MAX));
+        return new Denial(reason, new String(truncatedName.toBytes(), StandardCharsets.ISO_8859_1), argumentIndex);
     }
 
     /// Whether this refusal, from another selector, is more important than the given one.
@@ -46,22 +46,22 @@ public record Denial(Reason reason, String deniedObject, int argumentIndex) {
 
     /// The error for the client.
     ///
-    /// @param user the user's name, with one character for each byte
-    CommandException toClientError(String user, Authorization.Context context) {
+    /// @param userName the user's name, with one character for each byte
+    CommandException toClientError(String userName, Authorization.Context context) {
         return CommandException.ofLatin1(
                 switch (context) {
-                    case LUA -> "ERR ACL failure in script: " + errorText(user);
+                    case LUA -> "ERR ACL failure in script: " + errorText(userName);
                     case EXEC -> RULES_CHANGED_PREFIX + errorTextAfterRuleChange();
-                    default -> "NOPERM " + errorText(user);
+                    default -> "NOPERM " + errorText(userName);
                 });
     }
 
-    private String errorText(String user) {
+    private String errorText(String userName) {
         return switch (reason) {
             case KEY -> "No permissions to access a key";
             case CHANNEL -> "No permissions to access a channel";
             case DATABASE -> "No permissions to access database";
-            default -> dryRunExplanation(user);
+            default -> dryRunExplanation(userName);
         };
     }
 
@@ -75,8 +75,8 @@ public record Denial(Reason reason, String deniedObject, int argumentIndex) {
     }
 
     /// The reply of ACL DRYRUN.
-    String dryRunExplanation(String user) {
-        return "User " + user + " has no permissions to "
+    String dryRunExplanation(String userName) {
+        return "User " + userName + " has no permissions to "
                 + switch (reason) {
                     case KEY -> "access the '" + deniedObject + "' key";
                     case CHANNEL -> "access the '" + deniedObject + "' channel";

@@ -61,14 +61,15 @@ final class KeyRules {
 
     /// Returns these rules with one more rule: `~pattern`, `%R~pattern`, `%W~pattern` or `%RW~pattern`.
     KeyRules withRule(String rule) throws RuleException {
-        int tilde = rule.indexOf('~');
-        var kinds = rule.startsWith("%") && tilde > 0 ? Ascii.toUpperCase(rule.substring(1, tilde)) : "";
-        if (tilde < 0 || (tilde > 0 && !kinds.matches("R|W|RW|WR"))) {
+        int tildeIndex = rule.indexOf('~');
+        var accessLetters =
+                rule.startsWith("%") && tildeIndex > 0 ? Ascii.toUpperCase(rule.substring(1, tildeIndex)) : "";
+        if (tildeIndex < 0 || (tildeIndex > 0 && !accessLetters.matches("R|W|RW|WR"))) {
             throw RuleException.syntaxError();
         }
-        boolean reads = tilde == 0 || kinds.contains("R");
-        boolean writes = tilde == 0 || kinds.contains("W");
-        var pattern = rule.substring(tilde + 1);
+        boolean reads = tildeIndex == 0 || accessLetters.contains("R");
+        boolean writes = tildeIndex == 0 || accessLetters.contains("W");
+        var pattern = rule.substring(tildeIndex + 1);
         if (reads && writes && pattern.equals("*")) {
             return EVERYTHING;
         }
@@ -76,21 +77,27 @@ final class KeyRules {
             throw new RuleException(PATTERN_AFTER_ALLKEYS_ERROR);
         }
         Permissions.requireValidName(pattern);
-        var next = new ArrayList<Rule>();
-        boolean isKnown = false;
-        for (var known : rules) {
-            boolean isSame = known.pattern.text.equals(pattern);
-            isKnown |= isSame;
-            next.add(isSame ? new Rule(known.pattern, known.allowsRead || reads, known.allowsWrite || writes) : known);
+        var newRules = new ArrayList<Rule>();
+        boolean hasPatternAlready = false;
+        for (var existingRule : rules) {
+            boolean hasSamePattern = existingRule.pattern.text.equals(pattern);
+            hasPatternAlready |= hasSamePattern;
+            newRules.add(
+                    hasSamePattern
+                            ? new Rule(
+                                    existingRule.pattern,
+                                    existingRule.allowsRead || reads,
+                                    existingRule.allowsWrite || writes)
+                            : existingRule);
         }
-        if (!isKnown) {
-            Permissions.requireBelowRuleLimit(next.size());
-            next.add(new Rule(new GlobPattern(pattern), reads, writes));
+        if (!hasPatternAlready) {
+            Permissions.requireBelowRuleLimit(newRules.size());
+            newRules.add(new Rule(new GlobPattern(pattern), reads, writes));
         }
         // `%R~*` and `%W~*` together are saved as `~*`, after which no other pattern can be loaded.
-        boolean isAll =
-                next.stream().anyMatch(each -> each.allowsRead && each.allowsWrite && each.pattern.text.equals("*"));
-        return isAll ? EVERYTHING : new KeyRules(false, List.copyOf(next));
+        boolean allowsEveryKey = newRules.stream()
+                .anyMatch(each -> each.allowsRead && each.allowsWrite && each.pattern.text.equals("*"));
+        return allowsEveryKey ? EVERYTHING : new KeyRules(false, List.copyOf(newRules));
     }
 
     /// An estimate of the heap that the rules take.

@@ -16,24 +16,24 @@ import org.jspecify.annotations.Nullable;
 /// garbage collector, so ACL SETUSER could pile them up.
 final class PatternMatcher {
     /// Work is counted in compared bytes, of about 2 ns each. This is the work for a pattern besides its bytes.
-    private static final int BASE_WORK_PER_PATTERN = 10;
+    private static final int BASE_STEPS_PER_PATTERN = 10;
 
     /// Above this work, a command leaves its event loop if it can.
-    private static final long OFFLOAD_WORK_THRESHOLD = 1 << 19;
+    private static final long OFFLOAD_THRESHOLD_STEPS = 1 << 19;
 
     /// Above this work, nothing matches any more.
-    private static final long WORK_BUDGET = 1 << 26;
+    private static final long EVENT_LOOP_STEPS_MAX = 1 << 26;
 
     /// The same for a command that has left its event loop.
-    private static final long OFFLOADED_WORK_BUDGET = 1L << 31;
+    private static final long OFFLOADED_STEPS_MAX = 1L << 31;
 
     private static final ThreadLocal<PatternMatcher> THREAD_MATCHER = ThreadLocal.withInitial(PatternMatcher::new);
 
     private final Slice patternSlice = new Slice();
     private MemorySegment patternBuffer = Arena.ofAuto().allocate(256);
     private @Nullable Call offloadableCall;
-    private long workSpent;
-    private long workBudget;
+    private long stepsSpent;
+    private long stepsMax;
 
     private PatternMatcher() {}
 
@@ -41,8 +41,8 @@ final class PatternMatcher {
     static PatternMatcher beginCheck() {
         var matcher = THREAD_MATCHER.get();
         matcher.offloadableCall = null;
-        matcher.workSpent = 0;
-        matcher.workBudget = WORK_BUDGET;
+        matcher.stepsSpent = 0;
+        matcher.stepsMax = EVENT_LOOP_STEPS_MAX;
         return matcher;
     }
 
@@ -51,7 +51,7 @@ final class PatternMatcher {
         var matcher = beginCheck();
         var session = call.session();
         if (session.isOffloaded()) {
-            matcher.workBudget = OFFLOADED_WORK_BUDGET;
+            matcher.stepsMax = OFFLOADED_STEPS_MAX;
         } else if (call.command().mayMoveToWorker() && !call.command().has(Flag.BLOCKING)) {
             // A worker thread does not apply the rules for subscribers and monitors, which follow this check.
             matcher.offloadableCall = session.subscriptions().isSubscriber()
@@ -63,25 +63,26 @@ final class PatternMatcher {
     }
 
     boolean matches(GlobPattern pattern, Slice name) {
-        if (!trySpendWork(BASE_WORK_PER_PATTERN + pattern.bytes.length / 16)) {
+        if (!trySpendWork(BASE_STEPS_PER_PATTERN + pattern.bytes.length / 16)) {
             return false;
         }
-        int compared = Glob.matchAndCountBytes(copyOffHeap(pattern), name, false, Glob.REPEATED_COMPARISONS_MAX);
-        workSpent += Math.abs((long) compared);
-        return compared > 0;
+        int signedComparedBytes =
+                Glob.matchAndCountBytes(copyOffHeap(pattern), name, false, Glob.REPEATED_COMPARISONS_MAX);
+        stepsSpent += Math.abs((long) signedComparedBytes);
+        return signedComparedBytes > 0;
     }
 
     /// Whether the name has the same bytes as the pattern.
     boolean equalsLiterally(GlobPattern pattern, Slice name) {
-        return trySpendWork(BASE_WORK_PER_PATTERN + pattern.bytes.length / 16)
+        return trySpendWork(BASE_STEPS_PER_PATTERN + pattern.bytes.length / 16)
                 && copyOffHeap(pattern).sameAs(name);
     }
 
     /// Counts work that is about to be done; false if the check has reached its limit, so that it must deny.
-    boolean trySpendWork(long more) {
-        workSpent += more;
+    boolean trySpendWork(long steps) {
+        stepsSpent += steps;
         var call = offloadableCall;
-        if (workSpent > OFFLOAD_WORK_THRESHOLD && call != null) {
+        if (stepsSpent > OFFLOAD_THRESHOLD_STEPS && call != null) {
             offloadableCall = null;
             call.expectWork(Long.MAX_VALUE);
         }
@@ -89,7 +90,7 @@ final class PatternMatcher {
     }
 
     boolean isWorkLimitExceeded() {
-        return workSpent > workBudget;
+        return stepsSpent > stepsMax;
     }
 
     private Slice copyOffHeap(GlobPattern pattern) {

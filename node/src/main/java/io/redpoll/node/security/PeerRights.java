@@ -51,12 +51,12 @@ public final class PeerRights {
         }
     }
 
-    private final ServerKind kind;
+    private final ServerKind serverKind;
     private final Users users;
     private final Supplier<CommandTable> commandTable;
 
-    public PeerRights(ServerKind kind, Users users, Supplier<CommandTable> commandTable) {
-        this.kind = kind;
+    public PeerRights(ServerKind serverKind, Users users, Supplier<CommandTable> commandTable) {
+        this.serverKind = serverKind;
         this.users = users;
         this.commandTable = commandTable;
     }
@@ -70,41 +70,41 @@ public final class PeerRights {
         if (user.name().equals(PeerLogin.CLUSTER_USER)) {
             return users.hasClusterSecret() ? null : "NOPERM cluster-secret is no longer set there";
         }
-        if (users.hasClusterSecret() && kind.requiresClusterMembership(right)) {
+        if (users.hasClusterSecret() && serverKind.requiresClusterMembership(right)) {
             return "NOPERM Only a process that knows cluster-secret may do this";
         }
-        var names = kind.commandsByRight.get(right);
-        if (names == null) {
-            return kind == ServerKind.SENTINEL
+        var commandNames = serverKind.commandsByRight.get(right);
+        if (commandNames == null) {
+            return serverKind == ServerKind.SENTINEL
                     ? "NOPERM This is a sentinel, not a node"
                     : "NOPERM This node has cluster support disabled";
         }
-        boolean exists = users.find(user.name()) == user;
-        return exists && mayRunAny(names, user.account()::mayRun)
+        boolean userStillExists = users.find(user.name()) == user;
+        return userStillExists && mayRunAny(commandNames, user.account()::mayRun)
                 ? null
                 : "NOPERM User " + Ascii.truncate(user.name(), SHOWN_NAME_LENGTH_MAX, "...")
-                        + " has no permissions to run the '" + names.getFirst() + "' command";
+                        + " has no permissions to run the '" + commandNames.getFirst() + "' command";
     }
 
-    private boolean mayRunAny(List<String> names, Predicate<Command> mayRun) {
+    private boolean mayRunAny(List<String> commandNames, Predicate<Command> mayRun) {
         var commands = commandTable.get();
-        return names.stream().map(commands::find).anyMatch(command -> command != null && mayRun.test(command));
+        return commandNames.stream().map(commands::find).anyMatch(command -> command != null && mayRun.test(command));
     }
 
     /// Whether the nodes of a cluster would still accept each other if these were their users. Also true if the present
     /// users do not accept the login: the nodes then log in by their certificates, or an operator is repairing it.
     ///
-    /// @param lines each a name followed by its rules
+    /// @param aclLines each a name followed by its rules
     /// @param login how this node logs in at the others
-    public boolean wouldNodesStillAuthenticate(List<String> lines, PeerLogin login) {
-        var present = users.all().stream().map(AclUser::nameAndRules).toList();
+    public boolean wouldNodesStillAuthenticate(List<String> aclLines, PeerLogin login) {
+        var currentAclLines = users.all().stream().map(AclUser::nameAndRules).toList();
         return login.user().equals(PeerLogin.CLUSTER_USER)
-                || acceptsNodeLogin(lines, login)
-                || !acceptsNodeLogin(present, login);
+                || acceptsNodeLogin(aclLines, login)
+                || !acceptsNodeLogin(currentAclLines, login);
     }
 
-    private boolean acceptsNodeLogin(List<String> lines, PeerLogin login) {
-        var words = lines.stream().map(line -> List.of(line.split(" ", -1))).toList();
+    private boolean acceptsNodeLogin(List<String> aclLines, PeerLogin login) {
+        var words = aclLines.stream().map(line -> List.of(line.split(" ", -1))).toList();
         var accounts = users.parseAccounts(words, commandTable.get());
         var account = accounts.get(login.user().isEmpty() ? Users.DEFAULT_USER_NAME : Users.toLatin1(login.user()));
         if (login.password().isEmpty()

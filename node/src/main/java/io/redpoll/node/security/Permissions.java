@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, DatabaseRules databases) {
     /// The maximum number of rules of one kind. It is limited because each command or login scans the rules, and each
     /// new rule is compared with all others.
-    private static final int RULES_MAX = 1000;
+    private static final int RULES_PER_KIND_MAX = 1000;
 
     /// The heap size of this object and its parts, without any rule.
     private static final int OBJECT_OVERHEAD_BYTES = 320;
@@ -28,9 +28,10 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
 
     /// Why a command may not run; null if it may.
     ///
-    /// @param positions scratch space
+    /// @param keyPositions scratch space
     @Nullable
-    Denial findDenial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
+    Denial findDenial(
+            Command command, Arguments call, int database, KeyPositions keyPositions, PatternMatcher matcher) {
         if (!matcher.trySpendWork(call.count()) || !commands.allowsCall(command, call)) {
             return new Denial(Denial.Reason.COMMAND, command.name, 0);
         }
@@ -38,11 +39,11 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             return new Denial(Denial.Reason.DATABASE, command.name, 0);
         }
         if (!keys.allowsAll() && command.hasKeys()) {
-            command.findKeys(call, positions);
-            for (int i = 0; i < positions.count(); i++) {
-                int at = positions.positionOf(i);
-                if (!keys.allowsKey(call.at(at), positions.accessOf(i), matcher)) {
-                    return Denial.of(Denial.Reason.KEY, call.at(at), at);
+            command.findKeys(call, keyPositions);
+            for (int i = 0; i < keyPositions.count(); i++) {
+                int argumentIndex = keyPositions.positionOf(i);
+                if (!keys.allowsKey(call.at(argumentIndex), keyPositions.accessOf(i), matcher)) {
+                    return Denial.of(Denial.Reason.KEY, call.at(argumentIndex), argumentIndex);
                 }
             }
         }
@@ -56,9 +57,9 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             case "subscribe", "ssubscribe", "psubscribe" -> call.count() - 1;
             default -> 0;
         };
-        for (int at = 1; at <= last; at++) {
-            if (!channels.allowsChannel(call.at(at), isPattern, matcher)) {
-                return Denial.of(Denial.Reason.CHANNEL, call.at(at), at);
+        for (int argumentIndex = 1; argumentIndex <= last; argumentIndex++) {
+            if (!channels.allowsChannel(call.at(argumentIndex), isPattern, matcher)) {
+                return Denial.of(Denial.Reason.CHANNEL, call.at(argumentIndex), argumentIndex);
             }
         }
         return null;
@@ -68,8 +69,8 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     ///
     /// @param ruleCount how many rules of this kind the user already has
     static void requireBelowRuleLimit(int ruleCount) throws RuleException {
-        if (ruleCount >= RULES_MAX) {
-            throw new RuleException("A user has " + RULES_MAX + " rules of a kind at most");
+        if (ruleCount >= RULES_PER_KIND_MAX) {
+            throw new RuleException("A user has " + RULES_PER_KIND_MAX + " rules of a kind at most");
         }
     }
 
@@ -108,20 +109,20 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
         };
     }
 
-    private Permissions withCommands(CommandRules next) {
-        return new Permissions(next, keys, channels, databases);
+    private Permissions withCommands(CommandRules newRules) {
+        return new Permissions(newRules, keys, channels, databases);
     }
 
-    private Permissions withKeys(KeyRules next) {
-        return new Permissions(commands, next, channels, databases);
+    private Permissions withKeys(KeyRules newRules) {
+        return new Permissions(commands, newRules, channels, databases);
     }
 
-    Permissions withChannels(ChannelRules next) {
-        return new Permissions(commands, keys, next, databases);
+    Permissions withChannels(ChannelRules newRules) {
+        return new Permissions(commands, keys, newRules, databases);
     }
 
-    private Permissions withDatabases(DatabaseRules next) {
-        return new Permissions(commands, keys, channels, next);
+    private Permissions withDatabases(DatabaseRules newRules) {
+        return new Permissions(commands, keys, channels, newRules);
     }
 
     /// Checks that a name has no spaces, because spaces separate names in files and commands.

@@ -53,12 +53,12 @@ public final class UserChanges {
     private final @Nullable AclFile aclFile;
     private final Sessions sessions;
     private final Function<AclUser, Collection<Session>> unauthorizedSubscribers;
-    private final Runnable onChange;
+    private final Runnable onUsersChanged;
     private final Cluster cluster;
 
-    private final Object fileLock = new Object();
+    private final Object aclFileLock = new Object();
     private final AtomicBoolean isProposingLocalEdits = new AtomicBoolean();
-    private final AtomicReference<CompletableFuture<@Nullable String>> lastChange =
+    private final AtomicReference<CompletableFuture<@Nullable String>> lastQueuedChange =
             new AtomicReference<>(CompletableFuture.<@Nullable String>completedFuture(null));
 
     /// The cluster's users, as far as this node knows.
@@ -101,19 +101,19 @@ public final class UserChanges {
 
     /// @param aclFile null if the configuration names none
     /// @param unauthorizedSubscribers finds the clients with subscriptions that their user does not allow
-    /// @param onChange run after each change
+    /// @param onUsersChanged run after each change
     public UserChanges(
             Users users,
             @Nullable AclFile aclFile,
             Sessions sessions,
             Function<AclUser, Collection<Session>> unauthorizedSubscribers,
-            Runnable onChange,
+            Runnable onUsersChanged,
             Cluster cluster) {
         this.users = users;
         this.aclFile = aclFile;
         this.sessions = sessions;
         this.unauthorizedSubscribers = unauthorizedSubscribers;
-        this.onChange = onChange;
+        this.onUsersChanged = onUsersChanged;
         this.cluster = cluster;
     }
 
@@ -124,7 +124,7 @@ public final class UserChanges {
             return;
         }
         var user = users.applyRules(name, rules, table);
-        onChange.run();
+        onUsersChanged.run();
         closeClients(unauthorizedSubscribers.apply(user), call.session());
         call.reply().ok();
     }
@@ -135,24 +135,27 @@ public final class UserChanges {
             throw CommandException.error("The 'default' user cannot be removed");
         }
         if (cluster.isMember()) {
-            var removed = new AtomicInteger();
+            var removedCount = new AtomicInteger();
             proposeAndBlockClient(
-                    call, 0, () -> removeUsersInCluster(names, removed, table), reply -> reply.integer(removed.get()));
+                    call,
+                    0,
+                    () -> removeUsersInCluster(names, removedCount, table),
+                    reply -> reply.integer(removedCount.get()));
             return;
         }
         var removed = users.remove(names);
         closeClients(clientsOf(removed), call.session());
-        onChange.run();
+        onUsersChanged.run();
         call.reply().integer(removed.size());
     }
 
     /// ACL LOAD. One runs at a time, because nobody is charged for the text of the file.
     ///
     /// @throws IOException if the file cannot be read
-    void loadAclFile(Call call, AclFile from, CommandTable table) throws IOException {
-        List<String> checked;
-        synchronized (fileLock) {
-            var lines = from.readUserLines();
+    void loadAclFile(Call call, AclFile sourceFile, CommandTable table) throws IOException {
+        List<String> validatedLines;
+        synchronized (aclFileLock) {
+            var lines = sourceFile.readUserLines();
             try {
                 if (!cluster.isMember()) {
                     replaceAllUsers(lines, table, call.session());
@@ -160,22 +163,22 @@ public final class UserChanges {
                     call.reply().ok();
                     return;
                 }
-                checked = users.validateAndNormalize(lines, table);
+                validatedLines = users.validateAndNormalize(lines, table);
             } catch (CommandException e) {
-                throw from.unusableFileError(" " + e.messageWithoutCode());
+                throw sourceFile.unusableFileError(" " + e.messageWithoutCode());
             }
         }
-        long fileBytes = checked.stream()
+        long fileBytes = validatedLines.stream()
                 .mapToLong(line -> LINE_OVERHEAD_BYTES + line.length())
                 .sum();
-        proposeAndBlockClient(call, 2 * fileBytes, () -> loadUsersInCluster(checked, table), RespWriter::ok);
+        proposeAndBlockClient(call, 2 * fileBytes, () -> loadUsersInCluster(validatedLines, table), RespWriter::ok);
     }
 
     /// ACL SAVE. One runs at a time, so that the file has the latest users.
-    void saveAclFile(AclFile to) throws IOException {
-        synchronized (fileLock) {
+    void saveAclFile(AclFile targetFile) throws IOException {
+        synchronized (aclFileLock) {
             var all = users.all();
-            to.write(all);
+            targetFile.write(all);
             recordConfiguredUsers(all.stream().map(AclUser::nameAndRules).toList());
         }
     }
@@ -190,35 +193,36 @@ public final class UserChanges {
     ///
     /// @param lines in normal form
     public void recordConfiguredUsers(List<String> lines) {
-        var record = configuredUsers;
-        if (record != null) {
-            record.replaceConfiguredLines(lines);
+        var localUsers = configuredUsers;
+        if (localUsers != null) {
+            localUsers.replaceConfiguredLines(lines);
         }
     }
 
-    /// @param addedBytes the heap memory of the change and its proposal, besides the arguments and the present users
+    /// @param addedHeapBytes the heap memory of the change and its proposal, besides the arguments and the present
+    ///     users
     private void proposeAndBlockClient(
             Call call,
-            long addedBytes,
+            long addedHeapBytes,
             Supplier<CompletableFuture<@Nullable String>> change,
             Consumer<RespWriter> writeSuccessReply) {
         if (!call.mayBlockSession()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
         PendingOutcome.startAndReplyWhenDone(
-                call, users.heapBytes() + addedBytes, () -> runSerially(change), writeSuccessReply);
+                call, users.heapBytes() + addedHeapBytes, () -> runSerially(change), writeSuccessReply);
     }
 
     /// Runs a change after the earlier ones of this node, because only one of several concurrent proposals can win.
     /// If the sentinels do not answer, the changes that wait fail, too.
     private CompletableFuture<@Nullable String> runSerially(Supplier<CompletableFuture<@Nullable String>> change) {
         var outcome = new CompletableFuture<@Nullable String>();
-        var previous = lastChange.getAndSet(outcome);
+        var previous = lastQueuedChange.getAndSet(outcome);
         // Another thread continues, because a long queue of refused changes would overflow the stack.
-        var turn = previous.isDone()
+        var previousDone = previous.isDone()
                 ? CompletableFuture.<@Nullable String>completedFuture(null)
                 : previous.whenCompleteAsync((_, _) -> {}, Thread::startVirtualThread);
-        var _ = turn.thenCompose(_ -> convertErrorToRefusal(change)).whenComplete((refusal, failure) -> {
+        var _ = previousDone.thenCompose(_ -> convertErrorToRefusal(change)).whenComplete((refusal, failure) -> {
             if (failure == null) {
                 outcome.complete(refusal);
             } else {
@@ -241,25 +245,26 @@ public final class UserChanges {
     /// Rules that repeat the user's last change have no effect. Cluster clients send ACL SETUSER to every node, and
     /// the second `<password` would fail.
     CompletableFuture<@Nullable String> setUserInCluster(String name, List<String> rules, CommandTable table) {
-        var digest = Account.hash(String.join("\0", rules));
+        var rulesDigest = Account.hash(String.join("\0", rules));
         return proposeWithRetry(table, 0, change -> {
-            if (!digest.equals(change.getLastRulesOrDefault(name, ""))) {
-                change.addAllUsers(users.aclLinesAfterRules(name, rules, table)).putLastRules(name, digest);
+            if (!rulesDigest.equals(change.getLastRulesOrDefault(name, ""))) {
+                change.addAllUsers(users.aclLinesAfterRules(name, rules, table)).putLastRules(name, rulesDigest);
             }
         });
     }
 
     /// The sentinels are asked even if this node knows none of the users, because another node may just have added one.
     ///
-    /// @param removed receives the number of users that were removed
+    /// @param removedCount receives the number of users that were removed
     CompletableFuture<@Nullable String> removeUsersInCluster(
-            List<String> names, AtomicInteger removed, CommandTable table) {
+            List<String> names, AtomicInteger removedCount, CommandTable table) {
         return proposeWithRetry(table, 0, change -> {
-            var known = names.stream().filter(name -> users.find(name) != null).collect(Collectors.toSet());
-            removed.set(known.size());
-            known.forEach(change::removeLastRules);
-            if (!known.isEmpty()) {
-                change.addAllUsers(aclLinesWithoutUsers(known));
+            var existingNames =
+                    names.stream().filter(name -> users.find(name) != null).collect(Collectors.toSet());
+            removedCount.set(existingNames.size());
+            existingNames.forEach(change::removeLastRules);
+            if (!existingNames.isEmpty()) {
+                change.addAllUsers(aclLinesWithoutUsers(existingNames));
             }
         });
     }
@@ -282,15 +287,19 @@ public final class UserChanges {
 
     /// Proposes a change until the sentinels accept it, or refuse it for another reason than a conflict.
     ///
-    /// @param derivation adds the users as they are after the change; none if nothing changes
+    /// @param changeBuilder adds the users as they are after the change; none if nothing changes
     /// @return null on success, otherwise the reason
     /// @throws CommandException if the first derivation fails
     private CompletableFuture<@Nullable String> proposeWithRetry(
-            CommandTable table, int conflicts, Consumer<ChangeUsers.Builder> derivation) {
-        var before = clusterUsers; // read first: if the users are newer than this version, the proposal is a conflict
-        var change = ChangeUsers.newBuilder().setAfter(before.getVersion()).putAllLastRules(before.getLastRulesMap());
-        before.getLastRulesMap().keySet().stream().filter(this::isEditedLocally).forEach(change::removeLastRules);
-        derivation.accept(change);
+            CommandTable table, int conflictCount, Consumer<ChangeUsers.Builder> changeBuilder) {
+        var baseUsers =
+                clusterUsers; // read first: if the users are newer than this version, the proposal is a conflict
+        var change =
+                ChangeUsers.newBuilder().setAfter(baseUsers.getVersion()).putAllLastRules(baseUsers.getLastRulesMap());
+        baseUsers.getLastRulesMap().keySet().stream()
+                .filter(this::isEditedLocally)
+                .forEach(change::removeLastRules);
+        changeBuilder.accept(change);
         if (change.getUsersCount() > 0 && !cluster.wouldNodesStillAuthenticate(change.getUsersList())) {
             return CompletableFuture.completedFuture(
                     "This change would lock the nodes out of each other: the user with which they log in must keep its"
@@ -299,21 +308,21 @@ public final class UserChanges {
         return cluster.propose(Proposal.newBuilder().setUsers(change).build()).thenCompose(reply -> {
             if (reply.getAccepted()) {
                 if (change.getUsersCount() > 0) {
-                    onUsersAccepted(table);
+                    onUserProposalAccepted(table);
                 }
                 return CompletableFuture.<@Nullable String>completedFuture(null);
             }
-            if (clusterUsers.getVersion() == before.getVersion() || conflicts == CONFLICT_RETRIES_MAX) {
+            if (clusterUsers.getVersion() == baseUsers.getVersion() || conflictCount == CONFLICT_RETRIES_MAX) {
                 return CompletableFuture.<@Nullable String>completedFuture(reply.getReason());
             }
-            return convertErrorToRefusal(() -> proposeWithRetry(table, conflicts + 1, derivation));
+            return convertErrorToRefusal(() -> proposeWithRetry(table, conflictCount + 1, changeBuilder));
         });
     }
 
     /// Begins with the users of the saved cluster map, except for those that were edited in the configuration since it
     /// was last loaded. The edits hold on this node at once, and on the others after [#proposeLocalEdits].
-    public synchronized void loadInitialUsers(ClusterUsers savedUsers, ConfiguredUsers record, CommandTable table) {
-        configuredUsers = record;
+    public synchronized void loadInitialUsers(ClusterUsers savedUsers, ConfiguredUsers localUsers, CommandTable table) {
+        configuredUsers = localUsers;
         if (savedUsers.getVersion() == 0) {
             applyClusterUsers(savedUsers, table);
         } else {
@@ -322,15 +331,15 @@ public final class UserChanges {
     }
 
     private boolean isEditedLocally(String name) {
-        var record = configuredUsers;
-        return record != null && record.editedNames().contains(name);
+        var localUsers = configuredUsers;
+        return localUsers != null && localUsers.locallyEditedUserNames().contains(name);
     }
 
     /// Proposes the users that were edited in the configuration, unless the cluster has them. Called periodically.
     public void proposeLocalEdits(CommandTable table) {
-        var record = configuredUsers;
-        if (record == null
-                || record.editedNames().isEmpty()
+        var localUsers = configuredUsers;
+        if (localUsers == null
+                || localUsers.locallyEditedUserNames().isEmpty()
                 || !cluster.isMember()
                 || isProposingLocalEdits.getAndSet(true)) {
             return;
@@ -347,30 +356,30 @@ public final class UserChanges {
     }
 
     /// Called when the cluster has accepted users from this node. They were derived with its edits, which end here.
-    private synchronized void onUsersAccepted(CommandTable table) {
-        var record = configuredUsers;
-        if (record != null && record.clearEdits()) {
+    private synchronized void onUserProposalAccepted(CommandTable table) {
+        var localUsers = configuredUsers;
+        if (localUsers != null && localUsers.clearLocalEdits()) {
             applyWithLocalEdits(clusterUsers, table);
         }
     }
 
     /// Applies the users that the cluster has agreed on, if they are newer than the present ones. Logs an error
     /// instead if they are invalid or too large.
-    public synchronized void applyClusterUsers(ClusterUsers next, CommandTable table) {
-        var record = configuredUsers;
-        if (next.getVersion() == 0) {
-            clusterUsers = next; // this node is in no cluster with shared users: it keeps its own until it is
-            if (record != null) {
-                record.clearEdits();
+    public synchronized void applyClusterUsers(ClusterUsers newUsers, CommandTable table) {
+        var localUsers = configuredUsers;
+        if (newUsers.getVersion() == 0) {
+            clusterUsers = newUsers; // this node is in no cluster with shared users: it keeps its own until it is
+            if (localUsers != null) {
+                localUsers.clearLocalEdits();
             }
-        } else if (next.getVersion() > clusterUsers.getVersion()) {
+        } else if (newUsers.getVersion() > clusterUsers.getVersion()) {
             try {
-                users.requireLoadable(next.getUsersList(), table);
+                users.requireLoadable(newUsers.getUsersList(), table);
             } catch (CommandException invalid) {
-                logRefusal(next.getVersion(), invalid);
+                logRefusal(newUsers.getVersion(), invalid);
                 return;
             }
-            applyWithLocalEdits(next, table);
+            applyWithLocalEdits(newUsers, table);
         }
     }
 
@@ -384,28 +393,29 @@ public final class UserChanges {
     }
 
     /// Whether the rules of the cluster's users are valid here, and fit into the heap.
-    public boolean canLoad(ClusterUsers next, CommandTable table) {
+    public boolean canLoad(ClusterUsers newUsers, CommandTable table) {
         try {
-            users.requireLoadable(next.getUsersList(), table);
+            users.requireLoadable(newUsers.getUsersList(), table);
             return true;
         } catch (CommandException invalid) {
             return false;
         }
     }
 
-    private void applyWithLocalEdits(ClusterUsers next, CommandTable table) {
-        var record = configuredUsers;
-        var lines = record == null ? next.getUsersList() : record.applyEditsTo(next.getUsersList());
+    private void applyWithLocalEdits(ClusterUsers newUsers, CommandTable table) {
+        var localUsers = configuredUsers;
+        var lines =
+                localUsers == null ? newUsers.getUsersList() : localUsers.applyLocalEditsTo(newUsers.getUsersList());
         // A view, so that only the words of one line are in the heap at a time.
         replaceAllUsers(Lists.transform(lines, line -> List.of(line.split(" "))), table, null);
-        clusterUsers = next;
+        clusterUsers = newUsers;
     }
 
     /// Closes the connections of removed users, and those that subscribe to a channel which is no longer allowed.
     private void replaceAllUsers(List<List<String>> lines, CommandTable table, @Nullable Session caller) {
-        var affected = users.replaceAll(lines, table);
-        onChange.run();
-        for (var user : affected) {
+        var changedUsers = users.replaceAll(lines, table);
+        onUsersChanged.run();
+        for (var user : changedUsers) {
             closeClients(
                     users.find(user.name()) == user ? unauthorizedSubscribers.apply(user) : clientsOf(Set.of(user)),
                     caller);
@@ -417,9 +427,9 @@ public final class UserChanges {
         return clusterUsers.getVersion() > 0;
     }
 
-    private List<Session> clientsOf(Set<? extends User> owners) {
+    private List<Session> clientsOf(Set<? extends User> sessionUsers) {
         return sessions.all().stream()
-                .filter(session -> owners.contains(session.user()))
+                .filter(session -> sessionUsers.contains(session.user()))
                 .toList();
     }
 

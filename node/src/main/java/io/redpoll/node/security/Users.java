@@ -31,35 +31,35 @@ public final class Users {
     private static final long HEAP_BYTES_MAX = 32L << 20;
 
     /// How far a change may exceed the limit between its rules, so that a password can be replaced at the limit.
-    private static final int TEMPORARY_EXCESS_BYTES = 64 << 10;
+    private static final int TEMPORARY_OVERSHOOT_BYTES = 64 << 10;
 
     /// The heap that each word of a selector, or number of a list, takes while it is parsed.
     private static final int HEAP_BYTES_PER_WORD = 64;
 
     /// The limit for the work of one ACL SETUSER, in copied bytes of about 1 ns each. Each rule copies the earlier
     /// ones.
-    private static final long SETUSER_WORK_MAX = 1 << 30;
+    private static final long SETUSER_STEPS_MAX = 1 << 30;
 
     private static final CommandTable EMPTY_COMMAND_TABLE = CommandTable.of();
 
     private final HeapAccount heapAccount = HeapBudget.USERS.openAccount(HEAP_BYTES_MAX);
-    private final AclLog log;
-    private final BooleanSupplier allowsAllChannels;
+    private final AclLog denialLog;
+    private final BooleanSupplier newUsersGetAllChannels;
     private final AclUser defaultUser;
-    private final SortedMap<String, AclUser> users = new ConcurrentSkipListMap<>();
+    private final SortedMap<String, AclUser> usersByName = new ConcurrentSkipListMap<>();
 
     /// The built-in user whose password is `cluster-secret`. No ACL command shows or changes it.
     private final AclUser clusterUser;
 
     private volatile Runnable onChange = () -> {};
 
-    /// @param allowsAllChannels whether `acl-pubsub-default` is `allchannels`
-    public Users(AclLog log, BooleanSupplier allowsAllChannels) {
-        this.log = log;
-        this.allowsAllChannels = allowsAllChannels;
-        this.defaultUser = new AclUser(DEFAULT_USER_NAME, log, Account.UNRESTRICTED);
-        this.clusterUser = new AclUser(PeerLogin.CLUSTER_USER, log, Account.NEW_USER);
-        users.put(DEFAULT_USER_NAME, defaultUser);
+    /// @param newUsersGetAllChannels whether `acl-pubsub-default` is `allchannels`
+    public Users(AclLog denialLog, BooleanSupplier newUsersGetAllChannels) {
+        this.denialLog = denialLog;
+        this.newUsersGetAllChannels = newUsersGetAllChannels;
+        this.defaultUser = new AclUser(DEFAULT_USER_NAME, denialLog, Account.UNRESTRICTED);
+        this.clusterUser = new AclUser(PeerLogin.CLUSTER_USER, denialLog, Account.NEW_USER);
+        usersByName.put(DEFAULT_USER_NAME, defaultUser);
         updateHeapAccount();
     }
 
@@ -85,21 +85,21 @@ public final class Users {
     }
 
     public @Nullable AclUser find(String name) {
-        return users.get(name);
+        return usersByName.get(name);
     }
 
     /// All users, ordered by name.
     public List<AclUser> all() {
-        return List.copyOf(users.values());
+        return List.copyOf(usersByName.values());
     }
 
     /// Sets the passwords of the default user (`requirepass`). If there are none, no login is needed.
     ///
     /// @return a task that restores the former passwords, unless the user has changed again
     public synchronized Runnable setDefaultPasswords(List<String> passwords) {
-        var former = defaultUser.account();
+        var formerAccount = defaultUser.account();
         try {
-            var account = former.withRule("resetpass", EMPTY_COMMAND_TABLE, Account.NEW_USER);
+            var account = formerAccount.withRule("resetpass", EMPTY_COMMAND_TABLE, Account.NEW_USER);
             if (passwords.isEmpty()) {
                 account = account.withRule("nopass", EMPTY_COMMAND_TABLE, Account.NEW_USER);
             }
@@ -111,20 +111,20 @@ public final class Users {
         } catch (RuleException e) {
             throw new IllegalStateException("every password can be set: " + e.reason(), e);
         }
-        var changed = defaultUser.account();
-        return () -> restoreDefaultUser(former, changed);
+        var changedAccount = defaultUser.account();
+        return () -> restoreDefaultUser(formerAccount, changedAccount);
     }
 
-    private synchronized void restoreDefaultUser(Account former, Account expected) {
+    private synchronized void restoreDefaultUser(Account formerAccount, Account expected) {
         if (defaultUser.account().equals(expected)) {
-            defaultUser.setAccount(former);
+            defaultUser.setAccount(formerAccount);
             updateHeapAccount();
         }
     }
 
     /// The users as lines of a configuration file. Each line is a name followed by its rules.
     public List<List<String>> configLines() {
-        return users.values().stream().map(AclUser::configLineTokens).toList();
+        return usersByName.values().stream().map(AclUser::configLineTokens).toList();
     }
 
     /// Converts lines of a configuration file to the format of [#replaceAll], which has one character for each byte.
@@ -149,25 +149,25 @@ public final class Users {
     /// Logs a client in.
     ///
     /// @return whether the password is right; otherwise nothing has changed, and the ACL log has an entry
-    public boolean login(Session session, Slice name, Slice password) {
+    public boolean tryLogin(Session session, Slice name, Slice password) {
         var user = name.length() > Slice.TEXT_BYTES_MAX ? null : findForLogin(toLatin1(name));
         // A password is also checked for unknown users, so that the time does not reveal whether the user exists.
-        boolean isRight = (user == null ? Account.NEW_USER : user.account()).acceptsPassword(password);
-        if (user == null || !isRight) {
+        boolean isPasswordValid = (user == null ? Account.NEW_USER : user.account()).acceptsPassword(password);
+        if (user == null || !isPasswordValid) {
             var context = session.isInMulti() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
-            log.logDenial(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, truncatedName(name), session);
+            denialLog.logDenial(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, truncatedName(name), session);
             return false;
         }
         session.login(user, true);
         if (findForLogin(toLatin1(name)) != user) {
             session.markClosing(); // another thread has just removed the user, and may have missed this connection
         }
-        log.logLogin(user.name(), session);
+        denialLog.logLogin(user.name(), session);
         return true;
     }
 
     private @Nullable AclUser findForLogin(String name) {
-        return name.equals(clusterUser.name()) ? clusterUser : users.get(name);
+        return name.equals(clusterUser.name()) ? clusterUser : usersByName.get(name);
     }
 
     private static String truncatedName(Slice name) {
@@ -185,10 +185,10 @@ public final class Users {
     /// @throws CommandException with the first rule that is not valid
     public synchronized AclUser applyRules(String name, List<String> rules, CommandTable table) {
         var account = accountAfterRules(name, rules, table);
-        var user = users.get(name);
+        var user = usersByName.get(name);
         if (user == null) {
-            user = new AclUser(name, log, account);
-            users.put(name, user);
+            user = new AclUser(name, denialLog, account);
+            usersByName.put(name, user);
         } else {
             user.setAccount(account);
         }
@@ -200,9 +200,9 @@ public final class Users {
     /// Returns the account that a user would have after these rules. The user need not exist yet.
     private Account accountAfterRules(String name, List<String> rules, CommandTable table) {
         requireValidName(name);
-        var user = users.get(name);
-        long presentBytes = user == null ? 0 : user.heapBytes();
-        long bytesMax = presentBytes
+        var user = usersByName.get(name);
+        long currentUserBytes = user == null ? 0 : user.heapBytes();
+        long bytesMax = currentUserBytes
                 + Math.max(0, heapAccount.bytesMax() - heapAccount.usedBytes())
                 - AclUser.heapBytesWithoutRules(name);
         var account = accountWithRules(
@@ -210,8 +210,8 @@ public final class Users {
                 user == null ? initialAccount() : user.account(),
                 initialAccount(),
                 table,
-                bytesMax + TEMPORARY_EXCESS_BYTES,
-                SETUSER_WORK_MAX);
+                bytesMax + TEMPORARY_OVERSHOOT_BYTES,
+                SETUSER_STEPS_MAX);
         requireWithinHeapLimit(account.heapBytes(), bytesMax);
         return account;
     }
@@ -225,7 +225,7 @@ public final class Users {
     /// Charges even beyond the limit, because users from a file or from the cluster are never refused.
     private void updateHeapAccount() {
         heapAccount.forceCharge(
-                users.values().stream().mapToLong(AclUser::heapBytes).sum() - heapAccount.usedBytes());
+                usersByName.values().stream().mapToLong(AclUser::heapBytes).sum() - heapAccount.usedBytes());
     }
 
     /// Ends the charge for the users, because a sentinel can start again within its process.
@@ -246,22 +246,27 @@ public final class Users {
         }
     }
 
-    /// @param initial what `reset` and each selector start from
+    /// @param initialAccount what `reset` and each selector start from
     private static Account accountWithRules(
-            List<String> rules, Account before, Account initial, CommandTable table, long bytesMax, long workMax) {
-        var account = before;
-        long work = 0;
+            List<String> rules,
+            Account startAccount,
+            Account initialAccount,
+            CommandTable table,
+            long bytesMax,
+            long stepsMax) {
+        var account = startAccount;
+        long steps = 0;
         for (var rule : joinSelectorWords(rules)) {
-            long separators =
+            long separatorCount =
                     rule.chars().filter(next -> next == ' ' || next == ',').count();
-            long ruleBytes = rule.length() + HEAP_BYTES_PER_WORD * separators;
+            long ruleBytes = rule.length() + HEAP_BYTES_PER_WORD * separatorCount;
             requireWithinHeapLimit(ruleBytes, bytesMax);
-            work += account.heapBytes() + separators * ruleBytes;
-            if (work > workMax) {
+            steps += account.heapBytes() + separatorCount * ruleBytes;
+            if (steps > stepsMax) {
                 throw CommandException.error("Too many ACL rules for one command. Use several commands");
             }
             try {
-                account = account.withRule(rule, table, initial);
+                account = account.withRule(rule, table, initialAccount);
             } catch (RuleException e) {
                 throw CommandException.error("Error in ACL SETUSER modifier '" + rule + "': " + e.reason());
             }
@@ -271,30 +276,31 @@ public final class Users {
     }
 
     private Account initialAccount() {
-        return allowsAllChannels.getAsBoolean() ? Account.NEW_USER_WITH_ALL_CHANNELS : Account.NEW_USER;
+        return newUsersGetAllChannels.getAsBoolean() ? Account.NEW_USER_WITH_ALL_CHANNELS : Account.NEW_USER;
     }
 
     /// Joins the words from an opening parenthesis to the closing one.
     static List<String> joinSelectorWords(List<String> words) {
         var rules = new ArrayList<String>();
-        StringBuilder open = null;
-        String first = "";
+        StringBuilder openSelector = null;
+        String selectorFirstWord = "";
         for (var word : words) {
-            if (open == null && word.startsWith("(") && !word.endsWith(")")) {
-                open = new StringBuilder(word);
-                first = word;
-            } else if (open == null) {
+            if (openSelector == null && word.startsWith("(") && !word.endsWith(")")) {
+                openSelector = new StringBuilder(word);
+                selectorFirstWord = word;
+            } else if (openSelector == null) {
                 rules.add(word);
             } else {
-                open.append(' ').append(word);
+                openSelector.append(' ').append(word);
                 if (word.endsWith(")")) {
-                    rules.add(open.toString());
-                    open = null;
+                    rules.add(openSelector.toString());
+                    openSelector = null;
                 }
             }
         }
-        if (open != null) {
-            throw CommandException.error("Unmatched parenthesis in acl selector starting at '" + first + "'.");
+        if (openSelector != null) {
+            throw CommandException.error(
+                    "Unmatched parenthesis in acl selector starting at '" + selectorFirstWord + "'.");
         }
         return rules;
     }
@@ -306,7 +312,7 @@ public final class Users {
     synchronized Set<AclUser> remove(List<String> names) {
         var removed = new HashSet<AclUser>();
         for (var name : names) {
-            var user = users.remove(name);
+            var user = usersByName.remove(name);
             if (user != null) {
                 user.shrinkAfterRemoval();
                 removed.add(user);
@@ -325,22 +331,24 @@ public final class Users {
     /// @throws CommandException with the first line that is not valid; nothing has changed
     public synchronized List<AclUser> replaceAll(List<List<String>> lines, CommandTable table) {
         var accounts = parseAccounts(lines, table);
-        var changed = new ArrayList<AclUser>();
-        for (var user : users.values()) {
-            var next = accounts.get(user.name());
-            if (next == null || !next.toString().equals(user.account().toString())) {
-                changed.add(user);
+        var changedUsers = new ArrayList<AclUser>();
+        for (var user : usersByName.values()) {
+            var newAccount = accounts.get(user.name());
+            if (newAccount == null
+                    || !newAccount.toString().equals(user.account().toString())) {
+                changedUsers.add(user);
             }
-            if (next == null) {
+            if (newAccount == null) {
                 user.shrinkAfterRemoval();
             }
         }
-        users.keySet().retainAll(accounts.keySet());
-        accounts.forEach((name, account) -> users.computeIfAbsent(name, added -> new AclUser(added, log, account))
+        usersByName.keySet().retainAll(accounts.keySet());
+        accounts.forEach((name, account) -> usersByName
+                .computeIfAbsent(name, added -> new AclUser(added, denialLog, account))
                 .setAccount(account));
         updateHeapAccount();
         onChange.run();
-        return changed;
+        return changedUsers;
     }
 
     /// Checks users from a peer. They may take three times the share, because other nodes may have a larger heap.
@@ -349,12 +357,12 @@ public final class Users {
     ///
     /// @throws CommandException if they are invalid or too large
     void requireLoadable(List<String> lines, CommandTable table) {
-        long roomBytes = 3 * HeapBudget.USERS.bytesMax();
+        long remainingBytes = 3 * HeapBudget.USERS.bytesMax();
         var names = new HashSet<String>();
         for (var line : lines) {
             long wordBytes = HEAP_BYTES_PER_WORD
                     * line.chars().filter(next -> next == ' ').count();
-            requireWithinHeapLimit(wordBytes, roomBytes);
+            requireWithinHeapLimit(wordBytes, remainingBytes);
             if (line.chars().anyMatch(next -> next > 0xff)) {
                 throw CommandException.error("A user has a character that is no byte");
             }
@@ -362,9 +370,9 @@ public final class Users {
             if (words.isEmpty() || !names.add(words.getFirst())) {
                 throw CommandException.error("A user has no name of its own");
             }
-            roomBytes -= AclUser.heapBytesWithoutRules(words.getFirst());
-            var account = parseAccount(words, Account.NEW_USER_WITH_ALL_CHANNELS, table, roomBytes);
-            roomBytes -= Math.max(wordBytes, account.heapBytes());
+            remainingBytes -= AclUser.heapBytesWithoutRules(words.getFirst());
+            var account = parseAccount(words, Account.NEW_USER_WITH_ALL_CHANNELS, table, remainingBytes);
+            remainingBytes -= Math.max(wordBytes, account.heapBytes());
         }
     }
 
@@ -389,16 +397,17 @@ public final class Users {
 
     /// Parses a name and its rules. In a cluster, each change has the lines of all users, so unchanged ones are
     /// skipped.
-    private Account parseAccount(List<String> line, Account initial, CommandTable table, long bytesMax) {
+    private Account parseAccount(List<String> line, Account initialAccount, CommandTable table, long bytesMax) {
         requireValidName(line.getFirst());
         var rules = line.subList(1, line.size());
-        var user = users.get(line.getFirst());
-        var present = user == null ? null : user.account();
-        if (present != null && List.of(present.toString().split(" ")).equals(rules)) {
-            requireWithinHeapLimit(present.heapBytes(), bytesMax);
-            return present;
+        var user = usersByName.get(line.getFirst());
+        var currentAccount = user == null ? null : user.account();
+        if (currentAccount != null
+                && List.of(currentAccount.toString().split(" ")).equals(rules)) {
+            requireWithinHeapLimit(currentAccount.heapBytes(), bytesMax);
+            return currentAccount;
         }
-        return accountWithRules(rules, initial, initial, table, bytesMax, Long.MAX_VALUE);
+        return accountWithRules(rules, initialAccount, initialAccount, table, bytesMax, Long.MAX_VALUE);
     }
 
     /// The lines that would describe the users after a change, which the cluster has yet to agree on.
@@ -406,7 +415,7 @@ public final class Users {
     /// @throws CommandException see [#applyRules]
     synchronized List<String> aclLinesAfterRules(String name, List<String> rules, CommandTable table) {
         Map<String, Account> accounts = new TreeMap<>();
-        users.forEach((known, user) -> accounts.put(known, user.account()));
+        usersByName.forEach((known, user) -> accounts.put(known, user.account()));
         accounts.put(name, accountAfterRules(name, rules, table));
         return formatLines(accounts);
     }

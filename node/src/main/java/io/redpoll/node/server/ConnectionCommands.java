@@ -126,7 +126,7 @@ public final class ConnectionCommands implements Family {
     }
 
     private void authenticate(Session session, Slice user, Slice password) {
-        if (!users.login(session, user, password)) {
+        if (!users.tryLogin(session, user, password)) {
             throw WRONG_PASSWORD;
         }
     }

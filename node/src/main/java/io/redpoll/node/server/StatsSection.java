@@ -70,7 +70,7 @@ public final class StatsSection implements InfoSection {
         this.currentSyncCounts = currentSyncCounts;
         counters.addResetListener(() -> {
             sessions.resetCounts();
-            aclLog.resetCounts();
+            aclLog.resetDenialCounts();
             syncCountsAtReset = currentSyncCounts.get();
         });
     }
@@ -147,7 +147,7 @@ public final class StatsSection implements InfoSection {
                 .addField("eventloop_duration_cmd_sum", commandUs)
                 .addField("instantaneous_eventloop_cycles_per_sec", socketReadRate.ratePerSecond())
                 .addField("instantaneous_eventloop_duration_usec", 0);
-        to.addField("tracking_total_keys", tracking == null ? 0 : tracking.keyCount())
+        to.addField("tracking_total_keys", tracking == null ? 0 : tracking.trackedKeyCount())
                 .addField("tracking_total_items", tracking == null ? 0 : tracking.keySessionPairCount())
                 .addField("tracking_total_prefixes", tracking == null ? 0 : tracking.prefixCount())
                 .addField("unexpected_error_replies", 0)

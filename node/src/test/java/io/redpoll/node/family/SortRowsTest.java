@@ -35,7 +35,7 @@ class SortRowsTest {
     }
 
     private static List<String> elements(SortRows rows) {
-        return IntStream.range(0, rows.count())
+        return IntStream.range(0, rows.rowCount())
                 .mapToObj(i -> new String(rows.element(i).toBytes(Integer.MAX_VALUE), StandardCharsets.ISO_8859_1))
                 .toList();
     }

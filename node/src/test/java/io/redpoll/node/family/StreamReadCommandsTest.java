@@ -229,7 +229,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void claimBlocksAlthoughManyEntriesArePending() {
+    void xreadgroupWithClaimBlocksIfNoPendingEntryIsIdleEnough() {
         transcriptOfOurs("""
                 > EVAL "for i = 1, 2000 do redis.call('XADD', KEYS[1], i, 'a', i) end" 1 s
                 < $nil

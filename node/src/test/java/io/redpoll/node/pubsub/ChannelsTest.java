@@ -63,10 +63,10 @@ class ChannelsTest {
             channels.subscribe(session, Kind.CHANNEL, Name.of(Slice.of(name)));
             channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of(name)));
         }
-        assertEquals(3, channels.keyspaceEventSubscriptions());
+        assertEquals(3, channels.keyspaceEventSubscriptionCount());
 
         channels.unsubscribeAll(session);
-        assertEquals(0, channels.keyspaceEventSubscriptions());
+        assertEquals(0, channels.keyspaceEventSubscriptionCount());
     }
 
     @Test

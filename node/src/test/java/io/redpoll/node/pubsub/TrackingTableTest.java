@@ -38,7 +38,7 @@ class TrackingTableTest {
     }
 
     private Set<Long> taken() {
-        return Arrays.stream(ids.ids, 0, ids.count).boxed().collect(Collectors.toCollection(TreeSet::new));
+        return Arrays.stream(ids.sessionIds, 0, ids.count).boxed().collect(Collectors.toCollection(TreeSet::new));
     }
 
     @ParameterizedTest
@@ -71,7 +71,7 @@ class TrackingTableTest {
             assertNotNull(ids.evictedKey);
             assertEquals(model.remove(new String(ids.evictedKey, StandardCharsets.UTF_8)), taken());
         }
-        table.clear().run();
+        table.clearAndReturnFreeTask().run();
         assertEquals(0, table.keyCount());
         assertEquals(0, table.keySessionPairCount());
         assertFalse(table.removeRandomKey(ids));
@@ -112,9 +112,9 @@ class TrackingTableTest {
         var keys = IntStream.range(0, 50_000).mapToObj(i -> slice("key" + i)).toList();
         Runnable fill = () -> keys.forEach(key -> table.add(key, 1));
         fill.run(); // the allocator and the memory checker grow only the first time
-        table.clear().run();
+        table.clearAndReturnFreeTask().run();
         long bytes = Allocations.bytesOf(fill);
-        table.clear().run();
+        table.clearAndReturnFreeTask().run();
         assertTrue(bytes < 400_000, bytes + " bytes");
         assertEquals(0, table.memoryBytes());
     }

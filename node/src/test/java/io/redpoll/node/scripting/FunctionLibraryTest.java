@@ -18,9 +18,9 @@ class FunctionLibraryTest {
         var text =
                 LuaString.of("#!lua name=lib\nredis.register_function{function_name = 'f', callback = function() end,"
                         + " description = ('\\196\\128aa'):rep(" + descriptionBytes / 4 + ")}");
-        LibraryLoader.loadAlreadyAccepted(text, engine); // loads classes
+        LibraryLoader.loadReplicatedOrReplayed(text, engine); // loads classes
 
-        long bytes = Allocations.bytesOf(() -> LibraryLoader.loadAlreadyAccepted(text, engine));
+        long bytes = Allocations.bytesOf(() -> LibraryLoader.loadReplicatedOrReplayed(text, engine));
 
         assertTrue(bytes < 2L * descriptionBytes, bytes + " bytes");
     }
@@ -28,7 +28,7 @@ class FunctionLibraryTest {
     @Test
     void functionThatWaitsForItsLibraryCanBeKilled() throws InterruptedException {
         var text = LuaString.of("#!lua name=lib\nredis.register_function('f', function() end)");
-        var library = LibraryLoader.loadAlreadyAccepted(text, engine);
+        var library = LibraryLoader.loadReplicatedOrReplayed(text, engine);
         var endless = engine.newFunctionRun(1 << 20);
         Thread.ofPlatform().start(() -> library.acquireLock(endless)).join();
         var waiting = engine.newFunctionRun(1 << 20);

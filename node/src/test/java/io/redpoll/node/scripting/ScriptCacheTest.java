@@ -45,7 +45,7 @@ class ScriptCacheTest {
             peer.ask("EVAL \"" + LOADED + "\" 0");
             peer.ask("SCRIPT LOAD \"" + LOADED + "\"");
             peer.ask("EVAL \"" + USED + "\" 0");
-            for (int number = 0; number < 2 * ScriptCache.EVAL_SCRIPTS_MAX; number++) {
+            for (int number = 0; number < 2 * ScriptCache.EVICTABLE_SCRIPTS_MAX; number++) {
                 assertEquals(":" + number, peer.ask("EVAL \"return " + number + "\" 0"));
                 assertEquals("$used", peer.ask("EVALSHA " + sha(USED) + " 0"));
             }
@@ -53,8 +53,8 @@ class ScriptCacheTest {
             assertEquals(
                     "-NOSCRIPT No matching script. Please use EVAL.", peer.ask("EVALSHA " + sha(FORGOTTEN) + " 0"));
             var info = peer.ask("INFO everything");
-            assertTrue(info.contains("number_of_cached_scripts:" + (ScriptCache.EVAL_SCRIPTS_MAX + 1)), info);
-            assertTrue(info.contains("evicted_scripts:" + (ScriptCache.EVAL_SCRIPTS_MAX + 2)), info);
+            assertTrue(info.contains("number_of_cached_scripts:" + (ScriptCache.EVICTABLE_SCRIPTS_MAX + 1)), info);
+            assertTrue(info.contains("evicted_scripts:" + (ScriptCache.EVICTABLE_SCRIPTS_MAX + 2)), info);
             peer.ask("SCRIPT FLUSH");
             assertTrue(peer.ask("INFO memory").contains("used_memory_scripts_eval:0"));
         }
