@@ -144,8 +144,8 @@ final class ClusterParts implements AutoCloseable {
                 now -> ClusterConfig.of(now).announceHostname(),
                 next -> controlLink.updateAnnouncement(
                         self -> self.toBuilder().setHostname(next).build()));
-        state.configure(config.subscribe(ClusterDownConfig::of, next -> {
-            state.configure(next);
+        state.setClusterDownConfig(config.subscribe(ClusterDownConfig::of, next -> {
+            state.setClusterDownConfig(next);
             keyWaits.redirectWaitsOnMovedSlots();
         }));
         counters.setSlotCounting(

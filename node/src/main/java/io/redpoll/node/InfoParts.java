@@ -62,9 +62,9 @@ final class InfoParts {
                 clients.channels,
                 observers.tracking,
                 () -> new StatsSection.Synchronizations(
-                        member.replicas().fullSyncs(),
-                        member.replicas().partialSyncs(),
-                        member.replicas().refusedPartialSyncs()),
+                        member.replicas().fullSyncCount(),
+                        member.replicas().partialSyncCount(),
+                        member.replicas().refusedPartialSyncCount()),
                 maintenance.defragmenter::statistics);
         infoSections = new Info(List.<InfoSection>of(
                 new ServerSection(
@@ -95,7 +95,7 @@ final class InfoParts {
                 new ClusterSection(
                         core.state(),
                         () -> cluster == null ? 0 : cluster.bus().connectedNodeCount(),
-                        () -> cluster == null ? 0 : cluster.bus().droppedMessages()),
+                        () -> cluster == null ? 0 : cluster.bus().droppedMessageCount()),
                 new KeyspaceSection(core.keyspace())));
     }
 }

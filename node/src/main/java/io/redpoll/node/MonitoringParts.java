@@ -73,7 +73,7 @@ final class MonitoringParts implements AutoCloseable {
     private Stream<String> infoLines() {
         var all = info.linesOfAllSections();
         return state.isClusterEnabled()
-                ? Stream.concat(all, ClusterText.formatInfo(state).lines())
+                ? Stream.concat(all, ClusterText.formatClusterInfo(state).lines())
                 : all;
     }
 

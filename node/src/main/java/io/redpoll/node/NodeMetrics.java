@@ -75,7 +75,7 @@ final class NodeMetrics implements MultiCollector {
         scrape.add(
                 "redpoll_replicas_in_sync",
                 "Replicas that have all data of this master and keep up.",
-                isMaster ? shardMember.replicasInSync() : 0,
+                isMaster ? shardMember.inSyncReplicaCount() : 0,
                 labels);
     }
 

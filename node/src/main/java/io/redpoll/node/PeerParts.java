@@ -14,7 +14,7 @@ final class PeerParts {
     final TlsContext tls = new TlsContext();
 
     /// Nodes never send a larger message than a publication that waits for a replica.
-    final PeerServer server = new PeerServer(Publications.QUEUED_BYTES_MAX + (64 << 10));
+    final PeerServer server = new PeerServer(Publications.QUEUED_BYTES_PER_RECEIVER_MAX + (64 << 10));
 
     final PeerChannels channels;
     final WatchingSentinels sentinels;

@@ -92,9 +92,9 @@ final class ReplicationParts {
             next.checkCombinations();
             shardMember.configureStrictMode(next);
         }));
-        broadcast = shardMember.createReplicaBroadcast();
+        broadcast = shardMember.createPubSubRelayToReplicas();
         shardMember.setPublicationListener(
-                message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
+                message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forwardToReplicas));
     }
 
     private static NodeEntry createOwnNodeEntry(Config config, String nodeId, StateDirectory stateDirectory)

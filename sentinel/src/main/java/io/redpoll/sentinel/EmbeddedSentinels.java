@@ -32,12 +32,12 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
         var members = new ArrayList<>(List.of(self));
         members.addAll(site.otherSentinels().get());
         var plane = new ControlPlane(
-                site.id(),
-                site.directory(),
+                site.nodeId(),
+                site.sentinelDirectory(),
                 self,
-                site.server(),
+                site.grpcServer(),
                 new NodeLogin(site.peerChannels()),
-                site.tls(),
+                site.tlsContext(),
                 new InitialGroup(
                         InitialGroup.Origin.NODE,
                         () -> members,
@@ -54,12 +54,12 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
 
     private record Running(ControlPlane controlPlane) implements EmbeddedSentinel {
         @Override
-        public void transferLeadership() {
+        public void transferRaftLeadership() {
             controlPlane.controlService().resignLeadership();
         }
 
         @Override
-        public boolean wasRemovedFromGroup() {
+        public boolean wasRemovedFromRaftGroup() {
             return controlPlane.wasRemoved();
         }
 

@@ -160,10 +160,10 @@ final class Connection implements Feed.Transport {
         if (open == null) {
             return;
         }
-        if (open.hasEnded()) {
+        if (open.checkHasEnded()) {
             feed = null;
             process.closed(open, this);
-            send(open.close());
+            send(open.closeAndBuildRefusal());
             return;
         }
         open.sendRecordsOrHeartbeat();
@@ -188,6 +188,6 @@ final class Connection implements Feed.Transport {
 
     /// Releases the master's journal after its process has ended.
     void free() {
-        var ignored = Objects.requireNonNull(feed).close();
+        var ignored = Objects.requireNonNull(feed).closeAndBuildRefusal();
     }
 }

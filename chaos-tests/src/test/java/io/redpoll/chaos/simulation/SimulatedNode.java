@@ -357,7 +357,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         machine.map(map);
         var slots = new SlotMap(map, identity.nodeId());
         state.setSlotMap(slots);
-        assignment.apply(slots);
+        assignment.applyClusterMap(slots);
     }
 
     StatusReply status() {

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class BackupSending implements StreamObserver<BackupRequest> {
     private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
     private static final int CHUNK_BYTES = 256 << 10;
-    private static final int REQUEST_TIMEOUT_SECONDS = 30;
+    private static final int SNAPSHOT_REQUEST_TIMEOUT_SECONDS = 30;
     private static final String NOT_MASTER_MESSAGE = "the node is not the master of its shard";
-    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long STREAM_READY_POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// How often the tool gets an empty part as a heartbeat while the file is written. The tool times out after five
     /// minutes without a message.
@@ -42,66 +42,69 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private static final long SEND_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(5);
 
     private final ShardMember shardMember;
-    private final Saver saver;
+    private final Saver rdbSaver;
     private final Clock wallClock;
-    private final MonotonicClock clock;
-    private final ServerCallStreamObserver<BackupReply> replies;
-    private final Thread thread;
+    private final MonotonicClock monotonicClock;
+    private final ServerCallStreamObserver<BackupReply> replyStream;
+    private final Thread senderThread;
     private final CountDownLatch snapshotRequested = new CountDownLatch(1);
     private final CompletableFuture<@Nullable Void> threadFinished = new CompletableFuture<>();
     private volatile boolean isAborted;
 
     // Used only by the sending thread.
-    private boolean hasSnapshot;
-    private long requestWaitedMs;
+    private boolean hasSnapshotStarted;
+    private long waitedForSnapshotRequestMs;
     private long lastSentAtNs;
     private String failureReason = "the data could not be written: the log says why";
 
     BackupSending(
             ShardMember shardMember,
-            Saver saver,
+            Saver rdbSaver,
             Clock wallClock,
-            ServerCallStreamObserver<BackupReply> replies,
-            MonotonicClock clock) {
+            ServerCallStreamObserver<BackupReply> replyStream,
+            MonotonicClock monotonicClock) {
         this.shardMember = shardMember;
-        this.saver = saver;
+        this.rdbSaver = rdbSaver;
         this.wallClock = wallClock;
-        this.clock = clock;
-        this.replies = replies;
-        this.thread = Thread.ofPlatform().name("backup").daemon().unstarted(this::run);
+        this.monotonicClock = monotonicClock;
+        this.replyStream = replyStream;
+        this.senderThread = Thread.ofPlatform().name("backup").daemon().unstarted(this::saveAndSendSnapshot);
     }
 
     @Override
     public void onNext(BackupRequest message) {
-        if (message.hasPrepare() && !isAborted && thread.getState() == Thread.State.NEW) {
-            thread.start();
+        if (message.hasPrepare() && !isAborted && senderThread.getState() == Thread.State.NEW) {
+            senderThread.start();
         } else if (message.hasCut()) {
             snapshotRequested.countDown();
         }
     }
 
-    private void run() {
+    private void saveAndSendSnapshot() {
         try {
-            var file = saver.writeForReplica(
+            var rdbFile = rdbSaver.writeForReplica(
                     new Saver.Contents(true, true, RdbVersion.AUTO),
                     this::awaitSnapshotRequest,
                     this::onSnapshotStart,
-                    this::isCancelled);
-            if (file == null) {
-                replies.onError(Status.ABORTED.withDescription(failureReason).asRuntimeException());
+                    this::sendHeartbeatAndCheckAborted);
+            if (rdbFile == null) {
+                replyStream.onError(
+                        Status.ABORTED.withDescription(failureReason).asRuntimeException());
                 return;
             }
-            try (file) {
-                sendFile(file);
+            try (rdbFile) {
+                sendFile(rdbFile);
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "The temporary file of a backup cannot be written or read", e);
-            replies.onError(Status.INTERNAL.withDescription("the disk failed").asRuntimeException());
+            replyStream.onError(
+                    Status.INTERNAL.withDescription("the disk failed").asRuntimeException());
         } catch (InterruptedException e) {
-            replies.onError(Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException());
+            replyStream.onError(
+                    Status.UNAVAILABLE.withDescription("the node stops").asRuntimeException());
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "The data for a backup cannot be sent", e);
-            replies.onError(Status.INTERNAL
+            replyStream.onError(Status.INTERNAL
                     .withDescription("an internal error of the node")
                     .asRuntimeException());
         } finally {
@@ -111,7 +114,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     /// Runs a task as soon as the thread is not running. Called after [#abort()].
     void runAfterThreadEnds(Runnable task) {
-        if (thread.isAlive()) {
+        if (senderThread.isAlive()) {
             var _ = threadFinished.thenRun(task);
         } else {
             task.run();
@@ -120,19 +123,20 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     /// Tells the tool once that the node is ready, and waits for its request.
     private boolean awaitSnapshotRequest(long timeoutMs) throws InterruptedException {
-        if (requestWaitedMs == 0) {
-            replies.onNext(BackupReply.newBuilder()
+        if (waitedForSnapshotRequestMs == 0) {
+            replyStream.onNext(BackupReply.newBuilder()
                     .setReady(CutReady.getDefaultInstance())
                     .build());
         }
         if (snapshotRequested.await(timeoutMs, TimeUnit.MILLISECONDS)) {
             return true;
         }
-        requestWaitedMs += timeoutMs;
+        waitedForSnapshotRequestMs += timeoutMs;
         if (!shardMember.isMaster()) {
-            fail(NOT_MASTER_MESSAGE); // a rollback or a full resynchronization may wait for this snapshot
-        } else if (requestWaitedMs >= TimeUnit.SECONDS.toMillis(REQUEST_TIMEOUT_SECONDS)) {
-            fail("cluster-cli did not request the snapshot within " + REQUEST_TIMEOUT_SECONDS + " s");
+            abortWithReason(NOT_MASTER_MESSAGE); // a rollback or a full resynchronization may wait for this snapshot
+        } else if (waitedForSnapshotRequestMs >= TimeUnit.SECONDS.toMillis(SNAPSHOT_REQUEST_TIMEOUT_SECONDS)) {
+            abortWithReason(
+                    "cluster-cli did not request the snapshot within " + SNAPSHOT_REQUEST_TIMEOUT_SECONDS + " s");
         }
         return false;
     }
@@ -140,83 +144,83 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     /// Called at the moment of the snapshot, under all slot locks. If databases are emptied later, the
     /// backup fails, because a snapshot of another moment would not match those of other shards.
     private void onSnapshotStart() {
-        if (hasSnapshot) {
-            fail("the databases were emptied meanwhile");
+        if (hasSnapshotStarted) {
+            abortWithReason("the databases were emptied meanwhile");
             return;
         }
-        hasSnapshot = true;
+        hasSnapshotStarted = true;
         if (!shardMember.isMaster()) {
-            fail(NOT_MASTER_MESSAGE);
+            abortWithReason(NOT_MASTER_MESSAGE);
             return;
         }
-        replies.onNext(BackupReply.newBuilder()
+        replyStream.onNext(BackupReply.newBuilder()
                 .setCut(CutMade.newBuilder()
                         .setShardId(shardMember.shardId())
                         .setNodeId(shardMember.nodeId())
-                        .setPosition(shardMember.data().journalPosition())
+                        .setPosition(shardMember.localDataset().journalPosition())
                         .setTimeMs(wallClock.nowMs())
-                        .setKeys(shardMember.data().keyCount()))
+                        .setKeys(shardMember.localDataset().keyCount()))
                 .build());
-        lastSentAtNs = clock.nowNs();
+        lastSentAtNs = monotonicClock.nowNs();
     }
 
     /// Whether the backup was cancelled. Called repeatedly while the file is written, so it also sends the heartbeats.
-    private boolean isCancelled() {
-        if (hasSnapshot && !isAborted && clock.nowNs() - lastSentAtNs >= HEARTBEAT_INTERVAL_NS) {
-            lastSentAtNs = clock.nowNs();
-            replies.onNext(BackupReply.newBuilder()
+    private boolean sendHeartbeatAndCheckAborted() {
+        if (hasSnapshotStarted && !isAborted && monotonicClock.nowNs() - lastSentAtNs >= HEARTBEAT_INTERVAL_NS) {
+            lastSentAtNs = monotonicClock.nowNs();
+            replyStream.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.getDefaultInstance())
                     .build());
         }
         return isAborted;
     }
 
-    private void fail(String reason) {
+    private void abortWithReason(String reason) {
         failureReason = reason;
         isAborted = true;
     }
 
     private void sendFile(FileChannel file) throws IOException {
-        long size = file.size();
+        long fileBytes = file.size();
         var buffer = ByteBuffer.allocate(CHUNK_BYTES);
-        lastSentAtNs = clock.nowNs();
-        for (long at = 0; at < size && !isAborted; ) {
-            if (!replies.isReady()) {
-                if (clock.nowNs() - lastSentAtNs > SEND_TIMEOUT_NS) {
-                    replies.onError(Status.ABORTED
+        lastSentAtNs = monotonicClock.nowNs();
+        for (long fileOffset = 0; fileOffset < fileBytes && !isAborted; ) {
+            if (!replyStream.isReady()) {
+                if (monotonicClock.nowNs() - lastSentAtNs > SEND_TIMEOUT_NS) {
+                    replyStream.onError(Status.ABORTED
                             .withDescription("cluster-cli does not read the file")
                             .asRuntimeException());
                     return;
                 }
-                clock.parkNs(this, POLL_INTERVAL_NS);
+                monotonicClock.parkNs(this, STREAM_READY_POLL_NS);
                 continue;
             }
-            int length = file.read(buffer.clear(), at);
-            if (length < 0) {
+            int bytesRead = file.read(buffer.clear(), fileOffset);
+            if (bytesRead < 0) {
                 throw new IOException("the file has become shorter");
             }
-            at += length;
-            lastSentAtNs = clock.nowNs();
-            replies.onNext(BackupReply.newBuilder()
+            fileOffset += bytesRead;
+            lastSentAtNs = monotonicClock.nowNs();
+            replyStream.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.newBuilder()
                             .setBytes(ByteString.copyFrom(buffer.flip()))
-                            .setLast(at == size))
+                            .setLast(fileOffset == fileBytes))
                     .build());
         }
         if (!isAborted) {
-            replies.onCompleted();
+            replyStream.onCompleted();
         }
     }
 
     void onStreamReady() {
-        LockSupport.unpark(thread);
+        LockSupport.unpark(senderThread);
     }
 
     /// The tool has disconnected.
     void abort() {
         isAborted = true;
         snapshotRequested.countDown();
-        LockSupport.unpark(thread);
+        LockSupport.unpark(senderThread);
     }
 
     @Override

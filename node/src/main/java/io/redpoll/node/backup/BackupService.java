@@ -17,36 +17,40 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     private static final int CONCURRENT_BACKUPS_MAX = 4;
 
     private final ShardMember shardMember;
-    private final Saver saver;
+    private final Saver rdbSaver;
     private final Clock wallClock;
     private final Semaphore backupPermits = new Semaphore(CONCURRENT_BACKUPS_MAX);
 
-    public BackupService(ShardMember shardMember, Saver saver, Clock wallClock) {
+    public BackupService(ShardMember shardMember, Saver rdbSaver, Clock wallClock) {
         this.shardMember = shardMember;
-        this.saver = saver;
+        this.rdbSaver = rdbSaver;
         this.wallClock = wallClock;
     }
 
     @Override
     public StreamObserver<BackupRequest> snapshot(StreamObserver<BackupReply> observer) {
-        var replies = (ServerCallStreamObserver<BackupReply>) observer;
+        var replyStream = (ServerCallStreamObserver<BackupReply>) observer;
         var sender = new BackupSending(
-                shardMember, saver, wallClock, replies, shardMember.data().monotonicClock());
+                shardMember,
+                rdbSaver,
+                wallClock,
+                replyStream,
+                shardMember.localDataset().monotonicClock());
         if (!backupPermits.tryAcquire()) {
             sender.abort();
-            replies.onError(Status.RESOURCE_EXHAUSTED
+            replyStream.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription("too many backups at the same time")
                     .asRuntimeException());
             return sender;
         }
-        Runnable end = () -> {
+        Runnable abortAndReleasePermit = () -> {
             sender.abort();
             sender.runAfterThreadEnds(backupPermits::release);
         };
         // With a handler, sending to a client that has disconnected is not an error.
-        replies.setOnCancelHandler(end);
-        replies.setOnCloseHandler(end);
-        replies.setOnReadyHandler(sender::onStreamReady);
+        replyStream.setOnCancelHandler(abortAndReleasePermit);
+        replyStream.setOnCloseHandler(abortAndReleasePermit);
+        replyStream.setOnReadyHandler(sender::onStreamReady);
         return sender;
     }
 }

@@ -21,31 +21,31 @@ import org.jspecify.annotations.Nullable;
 /// Publishers, on any thread, put a message into the queue of each connection and continue; one thread, the bus's
 /// own, sends. If a node is too slow, messages to it are dropped and counted, so that publishers never wait.
 public final class Bus implements Broadcast, AutoCloseable {
-    private final Supplier<SlotMap> currentMap;
+    private final Supplier<SlotMap> currentSlotMap;
     private final PeerChannels peerChannels;
-    private final LongAdder droppedMessages = new LongAdder();
-    private final ScheduledExecutorService senderThread = Executors.newSingleThreadScheduledExecutor(
+    private final LongAdder droppedMessageCount = new LongAdder();
+    private final ScheduledExecutorService senderExecutor = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("bus").daemon().factory());
 
     @GuardedBy("this")
-    private Map<Receiver, BusConnection> connections = new HashMap<>();
+    private Map<Receiver, BusConnection> connectionByReceiver = new HashMap<>();
 
-    private volatile Routes routes = new Routes(null, List.of(), List.of());
+    private volatile Routes cachedRoutes = new Routes(null, List.of(), List.of());
 
     private record Receiver(String id, String host, int peerPort) {}
 
     /// The connections to the nodes of one map.
     private record Routes(@Nullable SlotMap map, List<BusConnection> toAllNodes, List<BusConnection> toOwnShard) {}
 
-    /// @param currentMap returns the newest map
-    public Bus(Supplier<SlotMap> currentMap, PeerChannels peerChannels) {
-        this.currentMap = currentMap;
+    /// @param currentSlotMap returns the newest map
+    public Bus(Supplier<SlotMap> currentSlotMap, PeerChannels peerChannels) {
+        this.currentSlotMap = currentSlotMap;
         this.peerChannels = peerChannels;
     }
 
     /// Closes the connections to nodes that were removed or have another address.
     public void onMapChanged() {
-        if (routes.map() != null) {
+        if (cachedRoutes.map() != null) {
             updateRoutes();
         }
     }
@@ -53,36 +53,36 @@ public final class Bus implements Broadcast, AutoCloseable {
     /// Does not wait for [#onMapChanged()], so that a message reaches each node that a client could see in the
     /// map.
     private Routes currentRoutes() {
-        var known = routes;
-        return currentMap.get().equals(known.map()) ? known : updateRoutes();
+        var cached = cachedRoutes;
+        return currentSlotMap.get().equals(cached.map()) ? cached : updateRoutes();
     }
 
     private synchronized Routes updateRoutes() {
-        var map = currentMap.get();
-        if (map.equals(routes.map()) || senderThread.isShutdown()) {
-            return routes;
+        var map = currentSlotMap.get();
+        if (map.equals(cachedRoutes.map()) || senderExecutor.isShutdown()) {
+            return cachedRoutes;
         }
-        var own = map.shardOfNode(map.ownNodeId());
-        var kept = new HashMap<Receiver, BusConnection>();
-        var shard = new ArrayList<BusConnection>();
+        var ownShard = map.shardOfNode(map.ownNodeId());
+        var currentConnections = new HashMap<Receiver, BusConnection>();
+        var ownShardConnections = new ArrayList<BusConnection>();
         for (var node : map.nodes()) {
             if (node.getId().equals(map.ownNodeId())) {
                 continue;
             }
             var receiver = new Receiver(node.getId(), node.getHost(), node.getPeerPort());
-            var connection = connections.remove(receiver);
+            var connection = connectionByReceiver.remove(receiver);
             if (connection == null) {
-                connection = new BusConnection(node, peerChannels, senderThread, droppedMessages);
+                connection = new BusConnection(node, peerChannels, senderExecutor, droppedMessageCount);
             }
-            kept.put(receiver, connection);
-            if (own != null && own.equals(map.shardOfNode(node.getId()))) {
-                shard.add(connection);
+            currentConnections.put(receiver, connection);
+            if (ownShard != null && ownShard.equals(map.shardOfNode(node.getId()))) {
+                ownShardConnections.add(connection);
             }
         }
-        connections.values().forEach(BusConnection::close);
-        connections = kept;
-        routes = new Routes(map, List.copyOf(kept.values()), List.copyOf(shard));
-        return routes;
+        connectionByReceiver.values().forEach(BusConnection::close);
+        connectionByReceiver = currentConnections;
+        cachedRoutes = new Routes(map, List.copyOf(currentConnections.values()), List.copyOf(ownShardConnections));
+        return cachedRoutes;
     }
 
     @Override
@@ -101,24 +101,26 @@ public final class Bus implements Broadcast, AutoCloseable {
         }
         var publication = Publications.copyOf(channel, message, isSharded);
         for (var connection : connections) {
-            connection.offer(publication);
+            connection.enqueueOrDrop(publication);
         }
     }
 
     /// Messages that were dropped, counted once for each node that did not get them.
-    public long droppedMessages() {
-        return droppedMessages.sum();
+    public long droppedMessageCount() {
+        return droppedMessageCount.sum();
     }
 
     /// Nodes to which a connection is open at the moment.
     public long connectedNodeCount() {
-        return routes.toAllNodes().stream().filter(BusConnection::isConnected).count();
+        return cachedRoutes.toAllNodes().stream()
+                .filter(BusConnection::isConnected)
+                .count();
     }
 
     @Override
     public synchronized void close() {
-        routes = new Routes(null, List.of(), List.of());
-        connections.values().forEach(BusConnection::close);
-        senderThread.shutdown();
+        cachedRoutes = new Routes(null, List.of(), List.of());
+        connectionByReceiver.values().forEach(BusConnection::close);
+        senderExecutor.shutdown();
     }
 }

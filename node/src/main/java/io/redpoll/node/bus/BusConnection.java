@@ -50,17 +50,17 @@ final class BusConnection {
     private static final HeapAccount QUEUED_BATCHES_HEAP =
             HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
-    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
-    private final EventLoop loop = PeerChannels.nextEventLoop();
+    private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
+    private final EventLoop eventLoop = PeerChannels.nextEventLoop();
     private final String peerHost;
     private final int peerRespPort;
-    private final int peerPort;
+    private final int peerGrpcPort;
     private final PeerChannels peerChannels;
-    private final ScheduledExecutorService senderThread;
-    private final LongAdder droppedMessages;
+    private final ScheduledExecutorService senderExecutor;
+    private final LongAdder droppedMessageCount;
     private final Outbox outbox;
     private final AtomicBoolean isSendScheduled = new AtomicBoolean();
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfDroppedMessages = new AtomicBoolean();
     /// Whether the last attempt to connect failed. Messages wait until the first attempt has ended.
     private volatile boolean isUnreachable;
 
@@ -72,33 +72,33 @@ final class BusConnection {
     /// Set at once, so that tasks which are queued already open no channel.
     private volatile boolean isClosed;
 
-    private @Nullable ManagedChannel channel;
-    private @Nullable Stream stream;
+    private @Nullable ManagedChannel grpcChannel;
+    private @Nullable Stream deliveryStream;
     private int messagesInBatch;
     private boolean isWaitingForEventLoop;
 
     BusConnection(
             NodeEntry node,
             PeerChannels peerChannels,
-            ScheduledExecutorService senderThread,
-            LongAdder droppedMessages) {
+            ScheduledExecutorService senderExecutor,
+            LongAdder droppedMessageCount) {
         this.peerHost = node.getHost(); // the whole entry may be large
         this.peerRespPort = node.getPort();
-        this.peerPort = node.getPeerPort();
+        this.peerGrpcPort = node.getPeerPort();
         this.peerChannels = peerChannels;
-        this.senderThread = senderThread;
-        this.droppedMessages = droppedMessages;
-        this.outbox = new Outbox(droppedMessages);
+        this.senderExecutor = senderExecutor;
+        this.droppedMessageCount = droppedMessageCount;
+        this.outbox = new Outbox(droppedMessageCount);
     }
 
     /// Safe for any thread. Never blocks.
-    void offer(Publication publication) {
+    void enqueueOrDrop(Publication publication) {
         if (isUnreachable) {
             isReconnectNeeded = true;
-            droppedMessages.increment();
-            warnOnce("it cannot be reached");
+            droppedMessageCount.increment();
+            warnOfDroppedMessagesOnce("it cannot be reached");
         } else if (!outbox.offer(publication)) {
-            warnOnce("it reads them too slowly");
+            warnOfDroppedMessagesOnce("it reads them too slowly");
         } else if (isSendScheduled.compareAndSet(false, true)) {
             runOnSenderThread(this::sendQueuedMessages);
         }
@@ -106,15 +106,15 @@ final class BusConnection {
 
     private void runOnSenderThread(Runnable task) {
         try {
-            senderThread.execute(task);
+            senderExecutor.execute(task);
         } catch (RejectedExecutionException ending) {
             // The node is shutting down.
         }
     }
 
     /// Logs a failure once, until the connection works again.
-    private void warnOnce(String reason) {
-        if (!hasWarned.get() && hasWarned.compareAndSet(false, true)) {
+    private void warnOfDroppedMessagesOnce(String reason) {
+        if (!hasWarnedOfDroppedMessages.get() && hasWarnedOfDroppedMessages.compareAndSet(false, true)) {
             LOG.log(Level.WARNING, "Pub/sub messages do not reach {0}:{1}: {2}", new Object[] {
                 peerHost, Integer.toString(peerRespPort), reason
             });
@@ -123,7 +123,7 @@ final class BusConnection {
 
     /// Connects again if messages keep coming. Otherwise the next message does that, and waits for the connection.
     private void reconnectIfNeeded() {
-        outbox.clear(); // a publisher may have added a message just when the stream broke
+        outbox.dropAll(); // a publisher may have added a message just when the stream broke
         if (isReconnectNeeded) {
             isReconnectNeeded = false;
             connect();
@@ -136,48 +136,48 @@ final class BusConnection {
         if (isClosed) {
             return;
         }
-        if (!heap.tryCharge(
+        if (!heapAccount.tryCharge(
                 BATCH_HEAP_BYTES + (peerChannels.usesTls() ? TLS_CHANNEL_HEAP_BYTES : CHANNEL_HEAP_BYTES))) {
-            warnOnce("the heap has no room for the connection");
+            warnOfDroppedMessagesOnce("the heap has no room for the connection");
             disconnectAndRetryLater();
             return;
         }
-        var opened = peerChannels
-                .builderFor(peerHost, peerPort)
-                .eventLoopGroup(loop)
+        var newChannel = peerChannels
+                .builderFor(peerHost, peerGrpcPort)
+                .eventLoopGroup(eventLoop)
                 .directExecutor()
                 .disableRetry() // gRPC would keep the messages until the stream's only reply
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .build();
-        channel = opened;
-        var begun = new Stream();
-        stream = begun;
-        BusGrpc.newStub(opened).deliver(begun);
+        grpcChannel = newChannel;
+        var newStream = new Stream();
+        deliveryStream = newStream;
+        BusGrpc.newStub(newChannel).deliver(newStream);
     }
 
     private void sendQueuedMessages() {
         isSendScheduled.set(false);
-        if (stream == null && !isUnreachable && !outbox.isEmpty()) {
+        if (deliveryStream == null && !isUnreachable && !outbox.isEmpty()) {
             connect();
         }
-        var call = stream == null ? null : stream.call;
+        var call = deliveryStream == null ? null : deliveryStream.requestStream;
         if (call == null || isWaitingForEventLoop || !call.isReady()) {
             return;
         }
         isUnreachable = false;
         isConnected = true;
-        for (var next = outbox.poll(); next != null; next = outbox.poll()) {
+        for (var next = outbox.pollDroppingIfMemoryIsLow(); next != null; next = outbox.pollDroppingIfMemoryIsLow()) {
             call.onNext(next);
             if (++messagesInBatch == MESSAGES_PER_BATCH) {
-                endBatch();
+                endBatchAndThrottle();
             }
             if (isWaitingForEventLoop || !call.isReady()) {
                 return;
             }
         }
-        if (hasWarned.compareAndSet(true, false)) {
+        if (hasWarnedOfDroppedMessages.compareAndSet(true, false)) {
             LOG.log(Level.INFO, "Pub/sub messages reach {0}:{1} again", new Object[] {
                 peerHost, Integer.toString(peerRespPort)
             });
@@ -185,13 +185,13 @@ final class BusConnection {
     }
 
     /// The loop runs its tasks in order, so gRPC has taken the group when the next task runs.
-    private void endBatch() {
+    private void endBatchAndThrottle() {
         messagesInBatch = 0;
         if (QUEUED_BATCHES_HEAP.tryCharge(BATCH_HEAP_BYTES)) {
-            loop.execute(() -> QUEUED_BATCHES_HEAP.release(BATCH_HEAP_BYTES));
+            eventLoop.execute(() -> QUEUED_BATCHES_HEAP.release(BATCH_HEAP_BYTES));
         } else {
             isWaitingForEventLoop = true;
-            loop.execute(() -> runOnSenderThread(this::onEventLoopCaughtUp));
+            eventLoop.execute(() -> runOnSenderThread(this::onEventLoopCaughtUp));
         }
     }
 
@@ -200,8 +200,8 @@ final class BusConnection {
         sendQueuedMessages();
     }
 
-    private void onFailure(Stream failedStream) {
-        if (stream == failedStream) {
+    private void onStreamEnded(Stream failedStream) {
+        if (deliveryStream == failedStream) {
             disconnectAndRetryLater();
         }
     }
@@ -211,20 +211,20 @@ final class BusConnection {
         isConnected = false;
         disconnect();
         if (!outbox.isEmpty()) {
-            warnOnce("it cannot be reached");
+            warnOfDroppedMessagesOnce("it cannot be reached");
         }
-        outbox.clear();
+        outbox.dropAll();
         if (!isClosed) {
-            senderThread.schedule(this::reconnectIfNeeded, RECONNECT_DELAY_MS, TimeUnit.MILLISECONDS);
+            senderExecutor.schedule(this::reconnectIfNeeded, RECONNECT_DELAY_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     private void disconnect() {
-        stream = null;
-        if (channel != null) {
-            channel.shutdownNow();
-            channel = null;
-            heap.release(heap.usedBytes());
+        deliveryStream = null;
+        if (grpcChannel != null) {
+            grpcChannel.shutdownNow();
+            grpcChannel = null;
+            heapAccount.release(heapAccount.usedBytes());
         }
     }
 
@@ -243,12 +243,12 @@ final class BusConnection {
 
     /// The events of one connection. Those of an earlier connection are ignored.
     private final class Stream implements ClientResponseObserver<Publication, DeliverySummary> {
-        private @Nullable ClientCallStreamObserver<Publication> call;
+        private @Nullable ClientCallStreamObserver<Publication> requestStream;
 
         @Override
-        public void beforeStart(ClientCallStreamObserver<Publication> beginning) {
-            call = beginning;
-            beginning.setOnReadyHandler(() -> runOnSenderThread(BusConnection.this::sendQueuedMessages));
+        public void beforeStart(ClientCallStreamObserver<Publication> newRequestStream) {
+            requestStream = newRequestStream;
+            newRequestStream.setOnReadyHandler(() -> runOnSenderThread(BusConnection.this::sendQueuedMessages));
         }
 
         @Override
@@ -256,12 +256,12 @@ final class BusConnection {
 
         @Override
         public void onError(Throwable broken) {
-            runOnSenderThread(() -> onFailure(this));
+            runOnSenderThread(() -> onStreamEnded(this));
         }
 
         @Override
         public void onCompleted() {
-            runOnSenderThread(() -> onFailure(this));
+            runOnSenderThread(() -> onStreamEnded(this));
         }
     }
 }

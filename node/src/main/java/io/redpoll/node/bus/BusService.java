@@ -15,7 +15,7 @@ public final class BusService extends BusGrpc.BusImplBase {
     private static final HeapAccount MESSAGE_COPIES_HEAP = HeapBudget.COMMANDS.openAccount();
 
     /// Smaller copies are not charged, so that they are never dropped.
-    private static final int ACCOUNTED_COPY_BYTES_MIN = 16 << 10;
+    private static final int CHARGED_MESSAGE_BYTES_MIN = 16 << 10;
 
     /// Each call has its own thread, and a delivery keeps an uncharged list of the patterns that match.
     static final int CONCURRENT_DELIVERIES_MAX = 4;
@@ -23,8 +23,8 @@ public final class BusService extends BusGrpc.BusImplBase {
     private final Semaphore deliveryPermits = new Semaphore(CONCURRENT_DELIVERIES_MAX, true);
     private final Consumer<Publication> deliverToSubscribers;
 
-    public BusService(Channels channels) {
-        this(publication -> runIfCopyFits(publication, () -> publishCopy(channels, publication)));
+    public BusService(Channels pubSubChannels) {
+        this(publication -> deliverIfHeapHasRoom(publication, () -> publishLocally(pubSubChannels, publication)));
     }
 
     BusService(Consumer<Publication> deliverToSubscribers) {
@@ -36,47 +36,47 @@ public final class BusService extends BusGrpc.BusImplBase {
     /// @param forwardToReplicas gets a copy. The original may keep its whole encoded message, which can be much
     ///     larger
     public static void deliverFromMaster(
-            Channels channels, Publication publication, Consumer<Publication> forwardToReplicas) {
-        runIfCopyFits(publication, () -> {
+            Channels pubSubChannels, Publication publication, Consumer<Publication> forwardToReplicas) {
+        deliverIfHeapHasRoom(publication, () -> {
             var channel = publication.getChannel().toByteArray();
             var payload = publication.getPayload().toByteArray();
-            channels.publishFromMaster(channel, payload, publication.getSharded());
+            pubSubChannels.publishFromMaster(channel, payload, publication.getSharded());
             forwardToReplicas.accept(Publications.wrap(channel, payload, publication.getSharded()));
         });
     }
 
     /// Drops the message if the heap has no room for a copy.
-    private static void runIfCopyFits(Publication publication, Runnable publishCopy) {
+    private static void deliverIfHeapHasRoom(Publication publication, Runnable delivery) {
         int bytes = publication.getSerializedSize();
-        if (bytes < ACCOUNTED_COPY_BYTES_MIN) {
-            publishCopy.run();
+        if (bytes < CHARGED_MESSAGE_BYTES_MIN) {
+            delivery.run();
         } else if (MESSAGE_COPIES_HEAP.tryCharge(bytes)) {
             try {
-                publishCopy.run();
+                delivery.run();
             } finally {
                 MESSAGE_COPIES_HEAP.release(bytes);
             }
         }
     }
 
-    private static void publishCopy(Channels channels, Publication publication) {
+    private static void publishLocally(Channels pubSubChannels, Publication publication) {
         var channel = publication.getChannel().toByteArray();
         var payload = publication.getPayload().toByteArray();
         if (publication.getSharded()) {
-            channels.publishInShard(channel, payload);
+            pubSubChannels.publishInShard(channel, payload);
         } else {
-            channels.publish(channel, payload);
+            pubSubChannels.publish(channel, payload);
         }
     }
 
     @Override
     public StreamObserver<Publication> deliver(StreamObserver<DeliverySummary> reply) {
         return new StreamObserver<>() {
-            private long received;
+            private long receivedCount;
 
             @Override
             public void onNext(Publication publication) {
-                received++;
+                receivedCount++;
                 deliveryPermits.acquireUninterruptibly();
                 try {
                     deliverToSubscribers.accept(publication);
@@ -90,7 +90,8 @@ public final class BusService extends BusGrpc.BusImplBase {
 
             @Override
             public void onCompleted() {
-                reply.onNext(DeliverySummary.newBuilder().setReceived(received).build());
+                reply.onNext(
+                        DeliverySummary.newBuilder().setReceived(receivedCount).build());
                 reply.onCompleted();
             }
         };

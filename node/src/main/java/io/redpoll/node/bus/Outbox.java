@@ -26,7 +26,7 @@ public final class Outbox {
     private final Queue<Publication> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final LongAdder droppedMessages;
-    private final QueuedPublications queuedPublications;
+    private final QueuedPublications sharedHeapBudget;
     private volatile boolean isClosed;
 
     /// @param droppedMessages counts the messages for which there was no room
@@ -34,39 +34,39 @@ public final class Outbox {
         this(droppedMessages, QueuedPublications.PROCESS_WIDE);
     }
 
-    Outbox(LongAdder droppedMessages, QueuedPublications queuedPublications) {
+    Outbox(LongAdder droppedMessages, QueuedPublications sharedHeapBudget) {
         this.droppedMessages = droppedMessages;
-        this.queuedPublications = queuedPublications;
+        this.sharedHeapBudget = sharedHeapBudget;
     }
 
     /// Adds a message; returns false if there is no room for it.
     public boolean offer(Publication publication) {
-        long size = memoryBytes(publication);
-        long before = queuedBytes.getAndAdd(size);
+        long messageBytes = memoryBytes(publication);
+        long queuedBytesBefore = queuedBytes.getAndAdd(messageBytes);
         // With a small heap, one slow receiver must leave room for the others.
-        if (before + size > Publications.QUEUED_BYTES_MAX
-                || before > queuedPublications.bytesMax() / 3
-                || !queuedPublications.tryAdd(publication)) {
-            queuedBytes.addAndGet(-size);
+        if (queuedBytesBefore + messageBytes > Publications.QUEUED_BYTES_PER_RECEIVER_MAX
+                || queuedBytesBefore > sharedHeapBudget.bytesMax() / 3
+                || !sharedHeapBudget.tryChargeForQueueing(publication)) {
+            queuedBytes.addAndGet(-messageBytes);
             droppedMessages.increment();
             return false;
         }
         queue.add(publication);
         if (isClosed) {
-            clear();
+            dropAll();
         }
         return true;
     }
 
     /// Removes the oldest message; null if there is none.
-    public @Nullable Publication poll() {
+    public @Nullable Publication pollDroppingIfMemoryIsLow() {
         for (var next = queue.poll(); next != null; next = queue.poll()) {
-            long size = memoryBytes(next);
-            queuedBytes.addAndGet(-size);
-            queuedPublications.remove(next);
-            if (size < LARGE_MESSAGE_BYTES
+            long messageBytes = memoryBytes(next);
+            queuedBytes.addAndGet(-messageBytes);
+            sharedHeapBudget.releaseAfterDequeueing(next);
+            if (messageBytes < LARGE_MESSAGE_BYTES
                     ? !MemoryCeiling.PROCESS.isExhausted()
-                    : MemoryCeiling.PROCESS.hasRoom(size)) {
+                    : MemoryCeiling.PROCESS.hasRoom(messageBytes)) {
                 return next;
             }
             droppedMessages.increment();
@@ -86,8 +86,8 @@ public final class Outbox {
     }
 
     /// Drops all messages.
-    public void clear() {
-        while (poll() != null) {
+    public void dropAll() {
+        while (pollDroppingIfMemoryIsLow() != null) {
             droppedMessages.increment();
         }
     }
@@ -95,7 +95,7 @@ public final class Outbox {
     /// Drops all messages, including later ones. Must be called to release their memory.
     public void close() {
         isClosed = true;
-        clear();
+        dropAll();
     }
 
     private static long memoryBytes(Publication publication) {

@@ -8,21 +8,21 @@ import io.redpoll.proto.rpc.Publication;
 /// Creates the messages in which cluster nodes forward published pub/sub messages to each other.
 public final class Publications {
     /// The most bytes that may wait for one node. Further messages are dropped.
-    public static final int QUEUED_BYTES_MAX = 8 << 20;
+    public static final int QUEUED_BYTES_PER_RECEIVER_MAX = 8 << 20;
 
     private Publications() {}
 
     /// Copies the channel and the message.
-    public static Publication copyOf(Slice channel, Slice message, boolean sharded) {
-        return wrap(channel.toBytes(), message.toBytes(Channels.MESSAGE_BYTES_MAX), sharded);
+    public static Publication copyOf(Slice channel, Slice message, boolean isSharded) {
+        return wrap(channel.toBytes(), message.toBytes(Channels.MESSAGE_BYTES_MAX), isSharded);
     }
 
     /// The arrays must not change afterwards.
-    static Publication wrap(byte[] channel, byte[] message, boolean sharded) {
+    static Publication wrap(byte[] channel, byte[] message, boolean isSharded) {
         return Publication.newBuilder()
                 .setChannel(UnsafeByteOperations.unsafeWrap(channel))
                 .setPayload(UnsafeByteOperations.unsafeWrap(message))
-                .setSharded(sharded)
+                .setSharded(isSharded)
                 .build();
     }
 }

@@ -16,37 +16,37 @@ final class QueuedPublications {
 
     private static final int QUEUE_ENTRY_BYTES = 24;
 
-    private final HeapAccount heap;
+    private final HeapAccount heapAccount;
 
     @GuardedBy("this")
-    private final IdentityHashMap<Publication, Integer> receiverCounts = new IdentityHashMap<>();
+    private final IdentityHashMap<Publication, Integer> queueCountByPublication = new IdentityHashMap<>();
 
     QueuedPublications(long bytesMax) {
-        heap = HeapBudget.CLIENTS.openAccount(bytesMax);
+        heapAccount = HeapBudget.CLIENTS.openAccount(bytesMax);
     }
 
     long bytesMax() {
-        return heap.bytesMax();
+        return heapAccount.bytesMax();
     }
 
     /// Charges a message for one more receiver; returns false if it does not fit.
-    synchronized boolean tryAdd(Publication publication) {
-        boolean fits = heap.tryCharge(bytesToCharge(publication));
+    synchronized boolean tryChargeForQueueing(Publication publication) {
+        boolean fits = heapAccount.tryCharge(bytesToCharge(publication));
         if (fits) {
-            receiverCounts.merge(publication, 1, Integer::sum);
+            queueCountByPublication.merge(publication, 1, Integer::sum);
         }
         return fits;
     }
 
-    synchronized void remove(Publication publication) {
-        receiverCounts.computeIfPresent(publication, (_, count) -> count == 1 ? null : count - 1);
-        heap.release(bytesToCharge(publication));
+    synchronized void releaseAfterDequeueing(Publication publication) {
+        queueCountByPublication.computeIfPresent(publication, (_, count) -> count == 1 ? null : count - 1);
+        heapAccount.release(bytesToCharge(publication));
     }
 
     @GuardedBy("this")
     private int bytesToCharge(Publication publication) {
         return QUEUE_ENTRY_BYTES
-                + (receiverCounts.containsKey(publication)
+                + (queueCountByPublication.containsKey(publication)
                         ? 0
                         : MESSAGE_OVERHEAD_BYTES + publication.getSerializedSize());
     }

@@ -31,15 +31,16 @@ import java.util.function.LongSupplier;
 public final class ClusterCommands implements Family {
     private static final int DEFAULT_DATABASE = 0;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final NodeEntry ownNode;
     private final Keyspace keyspace;
     private final LongSupplier replicationOffset;
 
     /// @param ownNode this node, as it announces itself
     /// @param replicationOffset this node's replication offset
-    public ClusterCommands(ServingState state, NodeEntry ownNode, Keyspace keyspace, LongSupplier replicationOffset) {
-        this.state = state;
+    public ClusterCommands(
+            ServingState servingState, NodeEntry ownNode, Keyspace keyspace, LongSupplier replicationOffset) {
+        this.servingState = servingState;
         this.ownNode = ownNode;
         this.keyspace = keyspace;
         this.replicationOffset = replicationOffset;
@@ -51,10 +52,10 @@ public final class ClusterCommands implements Family {
     }
 
     private SlotMap requireSlotMap() {
-        if (!state.isClusterEnabled()) {
+        if (!servingState.isClusterEnabled()) {
             throw CLUSTER_DISABLED;
         }
-        return state.slotMap();
+        return servingState.slotMap();
     }
 
     final Command cluster = declareContainer("cluster")
@@ -75,7 +76,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with lines of `field:value`.
     void info(Call call) {
-        call.reply().verbatim("txt", ClusterText.formatInfo(state));
+        call.reply().verbatim("txt", ClusterText.formatClusterInfo(servingState));
     }
 
     final Command clusterNodes = runs("cluster|nodes", LOADING, STALE)
@@ -148,18 +149,19 @@ public final class ClusterCommands implements Family {
     /// Replies with an array of at most `count` names.
     void getkeysinslot(Call call) {
         requireSlotMap();
-        long requested = call.longAt(3);
+        long requestedCount = call.longAt(3);
         int slot = parseSlotArgument(call, 2);
-        if (requested < 0) {
+        if (requestedCount < 0) {
             throw CommandException.error("Invalid number of keys");
         }
-        int max = (int) Math.min(requested, Integer.MAX_VALUE);
-        int mark = call.reply().size();
-        call.expectWork(Math.min(max, keyspace.keyCount(DEFAULT_DATABASE, slot)));
+        int keyCountMax = (int) Math.min(requestedCount, Integer.MAX_VALUE);
+        int replyStartOffset = call.reply().size();
+        call.expectWork(Math.min(keyCountMax, keyspace.keyCount(DEFAULT_DATABASE, slot)));
         call.control().runWithSlotLocked(call, slot, () -> {
-            int shown = call.keys()
-                    .visitKeysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
-            call.reply().insertArrayHeader(mark, shown);
+            int writtenKeyCount = call.keys()
+                    .visitKeysInSlot(
+                            slot, keyCountMax, (key, type) -> call.reply().bulk(key));
+            call.reply().insertArrayHeader(replyStartOffset, writtenKeyCount);
         });
     }
 
@@ -182,25 +184,25 @@ public final class ClusterCommands implements Family {
     /// Replies with an array for each range: first slot, last slot, the master, then the replicas that are not failing.
     /// Each node is given as host, port, id and a map of metadata.
     void slots(Call call) {
-        var slots = requireSlotMap();
-        var ranges = sortedRanges(slots);
+        var slotMap = requireSlotMap();
+        var ranges = sortedSlotRanges(slotMap);
         var reply = call.reply();
         reply.array(ranges.size());
-        var nodesOfShards = new IdentityHashMap<ShardEntry, List<NodeEntry>>();
+        var nodesByShard = new IdentityHashMap<ShardEntry, List<NodeEntry>>();
         for (var range : ranges) {
-            var nodes = nodesOfShards.computeIfAbsent(range.shard(), shard -> servingNodes(shard, slots));
+            var nodes = nodesByShard.computeIfAbsent(range.shard(), shard -> masterAndHealthyReplicas(shard, slotMap));
             reply.array(2 + nodes.size());
             reply.integer(range.first());
             reply.integer(range.last());
             for (var entry : nodes) {
                 var node = SlotMap.entryShownTo(call.session(), entry);
                 reply.array(4);
-                if (state.preferredEndpoint() == Endpoint.UNKNOWN_ENDPOINT) {
+                if (servingState.preferredEndpoint() == Endpoint.UNKNOWN_ENDPOINT) {
                     reply.nil();
                 } else {
-                    reply.bulk(state.endpointOf(node));
+                    reply.bulk(servingState.endpointOf(node));
                 }
-                reply.integer(SlotMap.port(node, call.session()));
+                reply.integer(SlotMap.portForClient(node, call.session()));
                 reply.bulk(node.getId());
                 writeNodeMetadata(call, node);
             }
@@ -210,8 +212,8 @@ public final class ClusterCommands implements Family {
     /// Writes a node's metadata in CLUSTER SLOTS: its IP address and host name, unless that is the preferred endpoint,
     /// and its availability zone.
     private void writeNodeMetadata(Call call, NodeEntry node) {
-        boolean showsHost = state.preferredEndpoint() != Endpoint.IP;
-        boolean showsHostname = state.preferredEndpoint() != Endpoint.HOSTNAME
+        boolean showsHost = servingState.preferredEndpoint() != Endpoint.IP;
+        boolean showsHostname = servingState.preferredEndpoint() != Endpoint.HOSTNAME
                 && !node.getHostname().isEmpty();
         boolean showsZone = !node.getAvailabilityZone().isEmpty();
         if (!showsHost && !showsHostname && !showsZone) {
@@ -233,9 +235,9 @@ public final class ClusterCommands implements Family {
         }
     }
 
-    private static List<Range> sortedRanges(SlotMap slots) {
+    private static List<Range> sortedSlotRanges(SlotMap slotMap) {
         var ranges = new ArrayList<Range>();
-        for (var shard : slots.shards()) {
+        for (var shard : slotMap.shards()) {
             for (var range : shard.getSlotsList()) {
                 ranges.add(new Range(range.getFirst(), range.getLast(), shard));
             }
@@ -244,14 +246,14 @@ public final class ClusterCommands implements Family {
         return ranges;
     }
 
-    private static List<NodeEntry> servingNodes(ShardEntry shard, SlotMap slots) {
+    private static List<NodeEntry> masterAndHealthyReplicas(ShardEntry shard, SlotMap slotMap) {
         var nodes = new ArrayList<NodeEntry>();
-        var master = slots.masterOf(shard);
+        var master = slotMap.masterOf(shard);
         if (master != null) {
             nodes.add(master);
         }
         for (var id : shard.getReplicasList()) {
-            var replica = slots.node(id);
+            var replica = slotMap.node(id);
             if (replica != null && !replica.getFailing()) {
                 nodes.add(replica);
             }
@@ -267,10 +269,10 @@ public final class ClusterCommands implements Family {
 
     /// Replies with a map for each shard: `slots`, a flat array of first and last slots, and `nodes`, a map for each.
     void shards(Call call) {
-        var slots = requireSlotMap();
+        var slotMap = requireSlotMap();
         var reply = call.reply();
-        reply.array(slots.shards().size());
-        for (var shard : slots.shards()) {
+        reply.array(slotMap.shards().size());
+        for (var shard : slotMap.shards()) {
             reply.map(2);
             reply.bulk("slots");
             reply.array(shard.getSlotsCount() * 2);
@@ -280,12 +282,12 @@ public final class ClusterCommands implements Family {
             }
             reply.bulk("nodes");
             var nodes = new ArrayList<NodeEntry>();
-            var master = slots.masterOf(shard);
+            var master = slotMap.masterOf(shard);
             if (master != null) {
                 nodes.add(master);
             }
             shard.getReplicasList().stream()
-                    .map(slots::node)
+                    .map(slotMap::node)
                     .filter(java.util.Objects::nonNull)
                     .forEach(nodes::add);
             reply.array(nodes.size());
@@ -314,7 +316,7 @@ public final class ClusterCommands implements Family {
         reply.bulk("ip");
         reply.bulk(node.getHost());
         reply.bulk("endpoint");
-        reply.bulk(state.endpointOf(node));
+        reply.bulk(servingState.endpointOf(node));
         if (!node.getHostname().isEmpty()) {
             reply.bulk("hostname");
             reply.bulk(node.getHostname());
@@ -327,7 +329,7 @@ public final class ClusterCommands implements Family {
         if (node.getFailing()) {
             reply.bulk("fail");
         } else {
-            reply.bulk(isSelf && state.hasRestriction(ServingState.LOADING) ? "loading" : "online");
+            reply.bulk(isSelf && servingState.hasRestriction(ServingState.LOADING) ? "loading" : "online");
         }
         if (!node.getAvailabilityZone().isEmpty()) {
             reply.bulk("availability-zone");
@@ -343,19 +345,19 @@ public final class ClusterCommands implements Family {
 
     /// Replies with an array of lines in the format of CLUSTER NODES.
     void replicas(Call call) {
-        var slots = requireSlotMap();
-        var id = call.at(2).toString();
-        var shard = slots.shardOfNode(id);
+        var slotMap = requireSlotMap();
+        var masterId = call.at(2).toString();
+        var shard = slotMap.shardOfNode(masterId);
         if (shard == null) {
-            throw CommandException.error("Unknown node " + id);
+            throw CommandException.error("Unknown node " + masterId);
         }
-        if (!shard.getMaster().equals(id)) {
+        if (!shard.getMaster().equals(masterId)) {
             throw CommandException.error("The specified node is not a master");
         }
         call.reply().array(shard.getReplicasCount());
-        for (var replica : shard.getReplicasList()) {
-            var node = slots.node(replica);
-            call.reply().bulk(node == null ? "" : ClusterText.lineWithoutSlots(node, slots, call.session()));
+        for (var replicaId : shard.getReplicasList()) {
+            var node = slotMap.node(replicaId);
+            call.reply().bulk(node == null ? "" : ClusterText.nodeLineWithoutSlots(node, slotMap, call.session()));
         }
     }
 
@@ -385,10 +387,10 @@ public final class ClusterCommands implements Family {
 
     /// Replies with 1 if the sentinels agree that the node is failing, else 0.
     void countFailureReports(Call call) {
-        var id = call.at(2).toString();
-        var node = requireSlotMap().node(id);
+        var nodeId = call.at(2).toString();
+        var node = requireSlotMap().node(nodeId);
         if (node == null) {
-            throw CommandException.error("Unknown node " + id);
+            throw CommandException.error("Unknown node " + nodeId);
         }
         call.reply().integer(node.getFailing() ? 1 : 0);
     }

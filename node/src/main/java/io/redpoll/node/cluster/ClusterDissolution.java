@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 /// [DissolveCall] is the other side of the protocol.
 final class ClusterDissolution {
     /// Each node takes a connection.
-    static final int NODES_MAX = 32;
+    static final int DISSOLVABLE_NODES_MAX = 32;
 
     private static final int TIMEOUT_SECONDS = 60;
     private static final int REPLY_BYTES_MAX = 1 << 10;
@@ -44,7 +44,7 @@ final class ClusterDissolution {
     private static final Comparator<ClusterMap> SMALLER_CLUSTER_FIRST = Comparator.<ClusterMap>comparingInt(
                     map -> assignedSlots(map).cardinality())
             .thenComparingInt(ClusterMap::getNodesCount)
-            .thenComparing(map -> nodesById(map).getFirst().getId());
+            .thenComparing(map -> nodesSortedById(map).getFirst().getId());
 
     private ClusterDissolution() {}
 
@@ -58,7 +58,7 @@ final class ClusterDissolution {
 
     /// Whether the drafts of the nodes can hold everything that was configured in this cluster.
     static boolean canDissolve(ClusterMap map) {
-        return map.getNodesCount() <= NODES_MAX
+        return map.getNodesCount() <= DISSOLVABLE_NODES_MAX
                 && map.getSentinelsList().stream().allMatch(SentinelEntry::getInNode)
                 && map.getShardsList().stream().allMatch(shard -> shard.getReplicasCount() == 0)
                 && map.getUsers().getVersion() == 0
@@ -72,7 +72,7 @@ final class ClusterDissolution {
         return slots;
     }
 
-    private static List<NodeEntry> nodesById(ClusterMap map) {
+    private static List<NodeEntry> nodesSortedById(ClusterMap map) {
         return map.getNodesList().stream()
                 .sorted(Comparator.comparing(NodeEntry::getId))
                 .toList();
@@ -81,25 +81,26 @@ final class ClusterDissolution {
     /// Returns when all nodes have left the cluster.
     ///
     /// @throws StatusException if a node refuses or does not answer
-    static void dissolve(ClusterMap map, PeerChannels peers) throws StatusException, InterruptedException {
+    static void dissolve(ClusterMap map, PeerChannels peerChannels) throws StatusException, InterruptedException {
         var request = DissolveRequest.newBuilder().setMapChecksum(MapChanges.checksum(map));
         var channels = new ArrayList<ManagedChannel>();
-        var calls = new ArrayList<BlockingClientCall<DissolveRequest, DissolveReply>>();
+        var dissolveCalls = new ArrayList<BlockingClientCall<DissolveRequest, DissolveReply>>();
         try {
-            for (var node : nodesById(map)) {
-                channels.add(peers.builderFor(node).build());
-                calls.add(JoiningGrpc.newBlockingV2Stub(channels.getLast())
+            for (var node : nodesSortedById(map)) {
+                channels.add(peerChannels.builderFor(node).build());
+                dissolveCalls.add(JoiningGrpc.newBlockingV2Stub(channels.getLast())
                         .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                         .dissolve());
                 runStepOnAllNodes(
-                        List.of(calls.getLast()), request.setStep(Step.LOCK).build());
+                        List.of(dissolveCalls.getLast()),
+                        request.setStep(Step.LOCK).build());
             }
-            runStepOnAllNodes(calls, request.setStep(Step.STOP_SENTINEL).build());
-            runStepOnAllNodes(calls, request.setStep(Step.LEAVE).build());
+            runStepOnAllNodes(dissolveCalls, request.setStep(Step.STOP_SENTINEL).build());
+            runStepOnAllNodes(dissolveCalls, request.setStep(Step.LEAVE).build());
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
-            for (var call : calls) {
+            for (var call : dissolveCalls) {
                 drainReplies(call);
             }
         }
@@ -117,12 +118,12 @@ final class ClusterDissolution {
     }
 
     private static void runStepOnAllNodes(
-            List<BlockingClientCall<DissolveRequest, DissolveReply>> calls, DissolveRequest request)
+            List<BlockingClientCall<DissolveRequest, DissolveReply>> dissolveCalls, DissolveRequest request)
             throws StatusException, InterruptedException {
-        for (var call : calls) {
+        for (var call : dissolveCalls) {
             call.write(request);
         }
-        for (var call : calls) {
+        for (var call : dissolveCalls) {
             if (call.read() == null) {
                 throw Status.UNAVAILABLE
                         .withDescription("a node has ended the call")

@@ -75,17 +75,17 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private static final int CONCURRENT_INVITATIONS_MAX = 4;
 
     /// How many calls may wait for a sentinel. It may never start, and the threads for calls of peers are limited.
-    private static final int WAITING_CALLS_MAX = 32;
+    private static final int CALLS_AWAITING_SENTINEL_MAX = 32;
 
     /// How many MEET commands have a connection at a time. More could use up the reserved file descriptors.
     private static final int CONCURRENT_MEETS_MAX = 48;
 
     /// A MEET dissolves no further cluster while it has more nodes left to meet.
-    private static final int NODES_LEFT_TO_MEET_MAX = 2 * ClusterDissolution.NODES_MAX;
+    private static final int NODES_LEFT_TO_MEET_MAX = 2 * ClusterDissolution.DISSOLVABLE_NODES_MAX;
 
     private final Semaphore meetPermits = new Semaphore(CONCURRENT_MEETS_MAX, true);
     private final Semaphore invitationPermits = new Semaphore(CONCURRENT_INVITATIONS_MAX);
-    private final Semaphore waitingCallPermits = new Semaphore(WAITING_CALLS_MAX, true);
+    private final Semaphore sentinelWaitPermits = new Semaphore(CALLS_AWAITING_SENTINEL_MAX, true);
 
     private final MembershipLock membershipLock = new MembershipLock();
 
@@ -93,9 +93,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final ReentrantLock slotUnassignmentLock = new ReentrantLock();
 
     /// One at a time, because each keeps a map and a connection to each of its nodes.
-    private final Semaphore clusterTeardownPermit = new Semaphore(1);
+    private final Semaphore dissolutionPermit = new Semaphore(1);
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final ControlLink controlLink;
     private final SentinelHosting sentinelHosting;
     private final PeerChannels peerChannels;
@@ -108,13 +108,13 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public record OwnShard(Supplier<String> id, BooleanSupplier isMaster, BooleanSupplier hasKeys) {}
 
     public ClusterMeetService(
-            ServingState state,
+            ServingState servingState,
             ControlLink controlLink,
             SentinelHosting sentinelHosting,
             PeerChannels peerChannels,
             ReturningSlotGuard returningSlotGuard,
             OwnShard ownShard) {
-        this.state = state;
+        this.servingState = servingState;
         this.controlLink = controlLink;
         this.sentinelHosting = sentinelHosting;
         this.peerChannels = peerChannels;
@@ -130,7 +130,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public void start() throws IOException {
         controlLink.start();
         if (controlLink.isInCluster()) {
-            sentinelHosting.restartSentinel(state.slotMap().clusterMap());
+            sentinelHosting.restartSentinel(servingState.slotMap().clusterMap());
         } else {
             sentinelHosting.restartIfNeededForQuorum(controlLink.savedMap());
         }
@@ -140,18 +140,18 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     ///
     /// @return null on success, otherwise the reason of the failure
     @Nullable
-    String meet(HostAndPort other) throws InterruptedException {
+    String meet(HostAndPort otherAddress) throws InterruptedException {
         if (!meetPermits.tryAcquire(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             return "the node is busy with other CLUSTER MEET commands, try again";
         }
         try {
-            var remaining = new LinkedHashSet<>(List.of(other));
+            var nodesToMeet = new LinkedHashSet<>(List.of(otherAddress));
             var deadline = Deadline.after(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             String firstFailure = null;
-            while (!remaining.isEmpty() && (firstFailure == null || !deadline.isExpired())) {
-                var next = remaining.getFirst();
-                var failure = connectAndMeet(next, remaining, deadline);
-                remaining.remove(next);
+            while (!nodesToMeet.isEmpty() && (firstFailure == null || !deadline.isExpired())) {
+                var next = nodesToMeet.getFirst();
+                var failure = connectAndMeet(next, nodesToMeet, deadline);
+                nodesToMeet.remove(next);
                 firstFailure = firstFailure == null ? failure : firstFailure;
             }
             return firstFailure;
@@ -162,31 +162,33 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// @param nodesToMeet gets the nodes of a dissolved cluster, which this node must meet, too
     /// @param deadline for retries and dissolutions
-    private @Nullable String connectAndMeet(HostAndPort other, Set<HostAndPort> nodesToMeet, Deadline deadline)
+    private @Nullable String connectAndMeet(HostAndPort otherAddress, Set<HostAndPort> nodesToMeet, Deadline deadline)
             throws InterruptedException {
-        var channel = peerChannels.builderFor(other.host(), other.port()).build();
+        var channel = peerChannels
+                .builderFor(otherAddress.host(), otherAddress.port())
+                .build();
         try {
             while (true) {
                 try {
-                    var status = describeOtherNode(channel);
-                    if (status.nodeId().equals(state.slotMap().ownNodeId())) {
+                    var otherNode = describeOtherNode(channel);
+                    if (otherNode.nodeId().equals(servingState.slotMap().ownNodeId())) {
                         return null;
                     }
-                    controlLink.setOwnHostIfUnknown(NodeAnnouncement.localAddressTowards(other));
+                    controlLink.setOwnHostIfUnknown(NodeAnnouncement.localAddressTowards(otherAddress));
                     if (!controlLink.isInCluster()) {
-                        return joinUnderLock(channel, status, other.host());
+                        return joinUnderLock(channel, otherNode, otherAddress.host());
                     }
-                    if (!status.isInCluster()) {
+                    if (!otherNode.isInCluster()) {
                         return inviteToOwnCluster(channel);
                     }
-                    if (state.slotMap().node(status.nodeId()) != null) {
+                    if (servingState.slotMap().node(otherNode.nodeId()) != null) {
                         return null;
                     }
                     var refusal = deadline.isExpired()
                             ? "the merge has timed out"
                             : dissolveEitherCluster(channel, nodesToMeet);
                     if (refusal != null) {
-                        return "node " + status.nodeId() + " belongs to another cluster: " + refusal;
+                        return "node " + otherNode.nodeId() + " belongs to another cluster: " + refusal;
                     }
                 } catch (StatusRuntimeException failed) {
                     if (failed.getStatus().getCode() != Status.Code.ABORTED) {
@@ -199,7 +201,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 }
             }
         } catch (StatusRuntimeException | IOException unanswered) {
-            return other + " cannot be reached: " + PeerErrors.describe(unanswered);
+            return otherAddress + " cannot be reached: " + PeerErrors.describe(unanswered);
         } finally {
             channel.shutdownNow();
         }
@@ -213,16 +215,16 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (nodesToMeet.size() > NODES_LEFT_TO_MEET_MAX) {
             return "too many nodes are left from earlier merges";
         }
-        if (!clusterTeardownPermit.tryAcquire()) {
+        if (!dissolutionPermit.tryAcquire()) {
             throw MembershipLock.retryableError("this node is merging with another cluster");
         }
         try {
-            var chosen = clusterToDissolve(requestStatus(channel));
-            if (chosen == null) {
+            var mapToDissolve = clusterToDissolve(requestStatus(channel));
+            if (mapToDissolve == null) {
                 return "their slots overlap, or both are in use";
             }
-            ClusterDissolution.dissolve(chosen, peerChannels);
-            chosen.getNodesList().stream()
+            ClusterDissolution.dissolve(mapToDissolve, peerChannels);
+            mapToDissolve.getNodesList().stream()
                     .flatMap(SentinelAddresses::ofEmbeddedSentinel)
                     .forEach(nodesToMeet::add);
             return null;
@@ -234,26 +236,30 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
             return PeerErrors.describe(failed);
         } finally {
-            clusterTeardownPermit.release();
+            dissolutionPermit.release();
         }
     }
 
-    private @Nullable ClusterMap clusterToDissolve(StatusReply other) {
-        var own = state.slotMap();
-        var theirs = other.getMap();
-        MapCheck.validateAndEstimateHeapBytes(theirs);
-        boolean isRelated = theirs.getNodesList().stream().anyMatch(node -> own.node(node.getId()) != null);
-        if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.ownNodeId()) == null) {
+    private @Nullable ClusterMap clusterToDissolve(StatusReply otherStatus) {
+        var ownSlotMap = servingState.slotMap();
+        var otherMap = otherStatus.getMap();
+        MapCheck.validateAndEstimateHeapBytes(otherMap);
+        boolean haveCommonNode =
+                otherMap.getNodesList().stream().anyMatch(node -> ownSlotMap.node(node.getId()) != null);
+        if (haveCommonNode
+                || !isInCluster(otherStatus)
+                || ownSlotMap.version() == 0
+                || ownSlotMap.node(ownSlotMap.ownNodeId()) == null) {
             throw MembershipLock.retryableError("one of the two nodes has an outdated cluster map");
         }
-        return ClusterDissolution.chooseClusterToDissolve(own.clusterMap(), theirs)
+        return ClusterDissolution.chooseClusterToDissolve(ownSlotMap.clusterMap(), otherMap)
                 .orElse(null);
     }
 
     @Override
     public StreamObserver<DissolveRequest> dissolve(StreamObserver<DissolveReply> replies) {
         var call = new DissolveCall(controlLink, sentinelHosting, membershipLock, ownShard, replies);
-        ((ServerCallStreamObserver<DissolveReply>) replies).setOnCloseHandler(call::unlockAndRestartSentinel);
+        ((ServerCallStreamObserver<DissolveReply>) replies).setOnCloseHandler(call::endCallAndUndoSteps);
         return call;
     }
 
@@ -275,38 +281,38 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     private @Nullable String inviteToOwnCluster(ManagedChannel channel) {
-        var self = controlLink.ownNode();
+        var ownNode = controlLink.ownNode();
         var reply = JoiningGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join(JoinRequest.newBuilder()
-                        .setHost(self.getHost())
-                        .setPort(self.getPeerPort())
+                        .setHost(ownNode.getHost())
+                        .setPort(ownNode.getPeerPort())
                         .build());
         return reply.getReason().isEmpty() ? null : reply.getReason();
     }
 
-    private static boolean isInCluster(StatusReply other) {
-        return other.getMap().getVersion() > 0
-                && other.getMap().getNodesList().stream()
-                        .anyMatch(node -> node.getId().equals(other.getNodeId()));
+    private static boolean isInCluster(StatusReply otherStatus) {
+        return otherStatus.getMap().getVersion() > 0
+                && otherStatus.getMap().getNodesList().stream()
+                        .anyMatch(node -> node.getId().equals(otherStatus.getNodeId()));
     }
 
-    private @Nullable String joinUnderLock(ManagedChannel channel, OtherNode other, String host)
+    private @Nullable String joinUnderLock(ManagedChannel channel, OtherNode other, String otherHost)
             throws InterruptedException {
         membershipLock.lock();
         try {
             if (controlLink.isInCluster()) {
                 throw MembershipLock.retryableError("this node has just joined a cluster");
             }
-            return joinClusterOf(channel, other, host);
+            return joinClusterOf(channel, other, otherHost);
         } finally {
             membershipLock.unlock();
         }
     }
 
-    private @Nullable String joinClusterOf(ManagedChannel channel, OtherNode other, String host)
+    private @Nullable String joinClusterOf(ManagedChannel channel, OtherNode other, String otherHost)
             throws InterruptedException {
-        var refusal = leaveFormerCluster(other);
+        var refusal = awaitFormerClusterRelease(other);
         if (refusal != null) {
             return refusal;
         }
@@ -314,7 +320,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 .withDeadlineAfter(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .admit(AdmitRequest.newBuilder()
                         .setNode(ownAddNodeRequest())
-                        .setAskedHost(host)
+                        .setAskedHost(otherHost)
                         .build());
         if (!reply.getAccepted()) {
             return reply.getReason();
@@ -325,13 +331,13 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// Waits until this node's former cluster does not need its sentinel, unless the node returns to that cluster.
     ///
     /// @return null on success, otherwise the reason why this node cannot join the other one
-    private @Nullable String leaveFormerCluster(OtherNode other) throws InterruptedException {
+    private @Nullable String awaitFormerClusterRelease(OtherNode other) throws InterruptedException {
         if (controlLink.isInCluster() || (other.isInCluster() && !other.hasUnrelatedMap())) {
             return null;
         }
         if (other.isInCluster()
                 && controlLink.hasConfiguredSentinels()
-                && !state.slotMap().hasSentinelsInNodes()) {
+                && !servingState.slotMap().hasOnlyEmbeddedSentinels()) {
             // These sentinels would take the node out of the new cluster again.
             return "cluster-sentinels names the sentinels of another cluster: change it, and restart this node";
         }
@@ -350,23 +356,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// This node with the slots that it was given.
     private AddNode ownAddNodeRequest() {
-        var node = AddNode.newBuilder()
+        var addNodeRequest = AddNode.newBuilder()
                 .setNode(controlLink.ownNode())
                 .setFormerShardId(ownShard.id().get());
-        var draft = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
-        if (draft != null) {
-            node.setShard(draft);
+        var draftShard =
+                servingState.slotMap().shardOfNode(servingState.slotMap().ownNodeId());
+        if (draftShard != null) {
+            addNodeRequest.setShard(draftShard);
         }
-        return node.build();
+        return addNodeRequest.build();
     }
 
     @Override
     public void join(JoinRequest request, StreamObserver<JoinReply> replies) {
         try {
-            var other = requireValidAddress(request.getHost(), request.getPort());
+            var otherAddress = requireValidAddress(request.getHost(), request.getPort());
             var reason = hasOwnNodeAndSentinel(request.getMap())
-                    ? joinWithMap(request.getMap(), other)
-                    : acceptInvitation(other);
+                    ? joinWithMap(request.getMap(), otherAddress)
+                    : acceptInvitation(otherAddress);
             replies.onNext(JoinReply.newBuilder()
                     .setReason(reason == null ? "" : reason)
                     .build());
@@ -383,12 +390,12 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return new HostAndPort(host, port);
     }
 
-    private @Nullable String acceptInvitation(HostAndPort other) throws InterruptedException {
+    private @Nullable String acceptInvitation(HostAndPort otherAddress) throws InterruptedException {
         if (!invitationPermits.tryAcquire(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             return "the node is busy with other invitations, try again";
         }
         try {
-            return meet(other);
+            return meet(otherAddress);
         } finally {
             invitationPermits.release();
         }
@@ -402,11 +409,11 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                                 node.getId().equals(controlLink.ownNode().getId()));
     }
 
-    private @Nullable String joinWithMap(ClusterMap map, HostAndPort other) {
+    private @Nullable String joinWithMap(ClusterMap map, HostAndPort otherAddress) {
         try {
-            controlLink.setOwnHostIfUnknown(NodeAnnouncement.localAddressTowards(other));
+            controlLink.setOwnHostIfUnknown(NodeAnnouncement.localAddressTowards(otherAddress));
         } catch (IOException unknown) {
-            return other + " cannot be reached: " + PeerErrors.describe(unknown);
+            return otherAddress + " cannot be reached: " + PeerErrors.describe(unknown);
         }
         return enterCluster(map);
     }
@@ -421,15 +428,15 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                     || request.getNode()
                                     .getNode()
                                     .getId()
-                                    .compareTo(state.slotMap().ownNodeId())
+                                    .compareTo(servingState.slotMap().ownNodeId())
                             < 0) {
                 membershipLock.lock();
             } else {
                 membershipLock.lockWithoutWaiting();
             }
             try {
-                var begun = createClusterIfNeeded();
-                return begun.getAccepted() ? proposeAddNode(request.getNode()) : begun;
+                var creationReply = createClusterIfNeeded();
+                return creationReply.getAccepted() ? proposeAddNode(request.getNode()) : creationReply;
             } finally {
                 membershipLock.unlock();
             }
@@ -451,12 +458,12 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             if (request.getOthersCount() > MapCheck.SENTINELS_MAX) {
                 throw new IOException("the request names too many sentinels");
             }
-            var others = new ArrayList<HostAndPort>();
+            var otherSentinels = new ArrayList<HostAndPort>();
             for (var other : request.getOthersList()) {
-                others.add(requireValidAddress(other.getHost(), other.getPort()));
+                otherSentinels.add(requireValidAddress(other.getHost(), other.getPort()));
             }
             controlLink.setOwnHostIfUnknown(request.getAskedHost());
-            sentinelHosting.startSentinel(others);
+            sentinelHosting.startSentinel(otherSentinels);
             return ownSentinelAddressReply();
         });
     }
@@ -468,13 +475,13 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     private <R> void runAndReply(StreamObserver<R> replies, WaitingCall<R> call) {
         try {
-            if (!waitingCallPermits.tryAcquire(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (!sentinelWaitPermits.tryAcquire(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException("the node is still waiting for its sentinels, try again");
             }
             try {
                 replies.onNext(call.run());
             } finally {
-                waitingCallPermits.release();
+                sentinelWaitPermits.release();
             }
             replies.onCompleted();
         } catch (StatusRuntimeException busy) {
@@ -486,8 +493,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// The address of the sentinel in this node, which is that of the node.
     private BeginReply ownSentinelAddressReply() throws IOException {
-        var self = controlLink.ownNode();
-        var address = requireValidAddress(self.getHost(), self.getPeerPort());
+        var ownNode = controlLink.ownNode();
+        var address = requireValidAddress(ownNode.getHost(), ownNode.getPeerPort());
         return BeginReply.newBuilder()
                 .setHost(address.host())
                 .setPort(address.port())
@@ -533,9 +540,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 if (!controlLink.isInCluster() && !controlLink.hasConfiguredSentinels()) {
                     return changeSlotsInDraftMap(slots, isRemoval);
                 }
-                var begun = createClusterIfNeeded();
-                if (!begun.getAccepted()) {
-                    return begun.getReason();
+                var creationReply = createClusterIfNeeded();
+                if (!creationReply.getAccepted()) {
+                    return creationReply.getReason();
                 }
             } finally {
                 membershipLock.unlock();
@@ -550,22 +557,23 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 slotUnassignmentLock.unlock();
             }
         }
-        var requested = SlotRanges.of(slots);
-        for (int slot = requested.nextSetBit(0); slot >= 0; slot = requested.nextSetBit(slot + 1)) {
+        var requestedSlots = SlotRanges.of(slots);
+        for (int slot = requestedSlots.nextSetBit(0); slot >= 0; slot = requestedSlots.nextSetBit(slot + 1)) {
             var failure = returningSlotGuard.deleteStaleKeysOnMaster(
-                    slot, state.slotMap().ownNodeId());
+                    slot, servingState.slotMap().ownNodeId());
             if (failure != null) {
                 return failure;
             }
         }
-        return proposeSlotChange(state.slotMap().ownNodeId(), slots, false);
+        return proposeSlotChange(servingState.slotMap().ownNodeId(), slots, false);
     }
 
     /// Proposes to assign no slots. Unlike a real assignment, that is safe to repeat while the sentinels elect their
     /// leader. The reply has the newest map.
     private void awaitNewestMap() {
         controlLink.proposeAndWait(Proposal.newBuilder()
-                .setAssign(AssignSlots.newBuilder().setNodeId(state.slotMap().ownNodeId()))
+                .setAssign(AssignSlots.newBuilder()
+                        .setNodeId(servingState.slotMap().ownNodeId()))
                 .build());
     }
 
@@ -575,20 +583,21 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// so here such a slot stays with its owner. The exception is a slot in which this master has keys of its own,
     /// after an interrupted move: `redis-cli --cluster fix` deletes the slot in order to give it to the node with
     /// most keys.
-    private @Nullable String unassignSlots(BitSet requested) throws InterruptedException, ExecutionException {
-        var slots = state.slotMap();
-        var byMaster = new LinkedHashMap<String, BitSet>();
-        for (int slot : requested.stream().toArray()) {
-            var owner = slots.shardOfSlot(slot);
-            if (owner == null) {
+    private @Nullable String unassignSlots(BitSet requestedSlots) throws InterruptedException, ExecutionException {
+        var slotMap = servingState.slotMap();
+        var slotsByMasterId = new LinkedHashMap<String, BitSet>();
+        for (int slot : requestedSlots.stream().toArray()) {
+            var owningShard = slotMap.shardOfSlot(slot);
+            if (owningShard == null) {
                 return "Slot " + slot + " is already unassigned";
             }
-            if (slots.isMaster() && (slots.belongsToOwnShard(slot) || returningSlotGuard.hasLiveKeys(slot))) {
-                byMaster.computeIfAbsent(owner.getMaster(), master -> new BitSet())
+            if (slotMap.isMaster() && (slotMap.belongsToOwnShard(slot) || returningSlotGuard.hasLiveKeys(slot))) {
+                slotsByMasterId
+                        .computeIfAbsent(owningShard.getMaster(), master -> new BitSet())
                         .set(slot);
             }
         }
-        for (var entry : byMaster.entrySet()) {
+        for (var entry : slotsByMasterId.entrySet()) {
             var ranges = SlotRanges.fromBitSet(entry.getValue());
             var refusal = proposeSlotChange(entry.getKey(), ranges, true);
             if (refusal != null) {
@@ -616,28 +625,31 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     private @Nullable String changeSlotsInDraftMap(List<SlotRange> slots, boolean isRemoval) throws IOException {
-        var former = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
-        var own = former == null ? new BitSet() : SlotRanges.of(former.getSlotsList());
+        var draftShard =
+                servingState.slotMap().shardOfNode(servingState.slotMap().ownNodeId());
+        var ownSlots = draftShard == null ? new BitSet() : SlotRanges.of(draftShard.getSlotsList());
         for (var range : slots) {
             for (int slot = range.getFirst(); slot <= range.getLast(); slot++) {
-                if (own.get(slot) != isRemoval) {
+                if (ownSlots.get(slot) != isRemoval) {
                     return "Slot " + slot + (isRemoval ? " is already unassigned" : " is already busy");
                 }
-                own.set(slot, !isRemoval);
+                ownSlots.set(slot, !isRemoval);
             }
         }
         controlLink.applyDraftMap(createDraftMap(
-                controlLink.ownNode(), former == null ? newShardId() : former.getId(), SlotRanges.fromBitSet(own)));
+                controlLink.ownNode(),
+                draftShard == null ? newShardId() : draftShard.getId(),
+                SlotRanges.fromBitSet(ownSlots)));
         return null;
     }
 
-    static ClusterMap createDraftMap(NodeEntry self, String shardId, List<SlotRange> slots) {
+    static ClusterMap createDraftMap(NodeEntry ownNode, String shardId, List<SlotRange> slots) {
         return ClusterMap.newBuilder()
-                .addNodes(self)
+                .addNodes(ownNode)
                 .addShards(ShardEntry.newBuilder()
                         .setId(shardId)
                         .setName("shard-1")
-                        .setMaster(self.getId())
+                        .setMaster(ownNode.getId())
                         .addAllSlots(slots))
                 .build();
     }

@@ -6,16 +6,17 @@ import java.util.function.LongSupplier;
 
 /// INFO cluster: whether cluster mode is on.
 public final class ClusterSection implements InfoSection {
-    private final ServingState state;
+    private final ServingState servingState;
     private final LongSupplier busLinkCount;
-    private final LongSupplier droppedMessages;
+    private final LongSupplier droppedPubSubMessageCount;
 
     /// @param busLinkCount number of nodes to which messages can be sent at the moment
-    /// @param droppedMessages messages that were not delivered to another node
-    public ClusterSection(ServingState state, LongSupplier busLinkCount, LongSupplier droppedMessages) {
-        this.state = state;
+    /// @param droppedPubSubMessageCount messages that were not delivered to another node
+    public ClusterSection(
+            ServingState servingState, LongSupplier busLinkCount, LongSupplier droppedPubSubMessageCount) {
+        this.servingState = servingState;
         this.busLinkCount = busLinkCount;
-        this.droppedMessages = droppedMessages;
+        this.droppedPubSubMessageCount = droppedPubSubMessageCount;
     }
 
     @Override
@@ -24,11 +25,11 @@ public final class ClusterSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
-        to.addField("cluster_enabled", state.isClusterEnabled());
-        if (state.isClusterEnabled()) {
-            to.addField("cluster_bus_links", busLinkCount.getAsLong());
-            to.addField("cluster_bus_messages_dropped", droppedMessages.getAsLong());
+    public void writeFields(InfoLines infoLines) {
+        infoLines.addField("cluster_enabled", servingState.isClusterEnabled());
+        if (servingState.isClusterEnabled()) {
+            infoLines.addField("cluster_bus_links", busLinkCount.getAsLong());
+            infoLines.addField("cluster_bus_messages_dropped", droppedPubSubMessageCount.getAsLong());
         }
     }
 }

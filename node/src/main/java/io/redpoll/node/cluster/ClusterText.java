@@ -19,33 +19,33 @@ public final class ClusterText {
     /// from its sentinels, because that is how tools recognize a new node.
     ///
     /// @param output gets the text in short pieces, because the moving slots can make one line a megabyte long
-    static void writeNodeLines(SlotMap slots, NodeEntry self, Session session, Consumer<String> output) {
-        for (var node : isOwnNodeMissingFromMap(slots) ? List.of(self) : slots.nodes()) {
-            output.accept(lineWithoutSlots(node, slots, session));
-            var shard = slots.shardOfNode(node.getId());
+    static void writeNodeLines(SlotMap slotMap, NodeEntry ownNode, Session session, Consumer<String> output) {
+        for (var node : isOwnNodeMissingFromMap(slotMap) ? List.of(ownNode) : slotMap.nodes()) {
+            output.accept(nodeLineWithoutSlots(node, slotMap, session));
+            var shard = slotMap.shardOfNode(node.getId());
             if (shard != null && isMaster(node, shard)) {
                 shard.getSlotsList()
                         .forEach(range -> output.accept(" " + range.getFirst()
                                 + (range.getLast() == range.getFirst() ? "" : "-" + range.getLast())));
-                if (node.getId().equals(slots.ownNodeId())) {
-                    writeMovingSlots(shard, slots, output);
+                if (node.getId().equals(slotMap.ownNodeId())) {
+                    writeMovingSlots(shard, slotMap, output);
                 }
             }
             output.accept("\n");
         }
     }
 
-    private static boolean isOwnNodeMissingFromMap(SlotMap slots) {
-        return slots.node(slots.ownNodeId()) == null;
+    private static boolean isOwnNodeMissingFromMap(SlotMap slotMap) {
+        return slotMap.node(slotMap.ownNodeId()) == null;
     }
 
     /// `id host:port@bus-port[,hostname] flags master ping pong epoch link`, which is the whole line of a replica.
-    static String lineWithoutSlots(NodeEntry entry, SlotMap slots, Session session) {
+    static String nodeLineWithoutSlots(NodeEntry entry, SlotMap slotMap, Session session) {
         var node = SlotMap.entryShownTo(session, entry);
-        var shard = slots.shardOfNode(node.getId());
+        var shard = slotMap.shardOfNode(node.getId());
         boolean isMaster = isMaster(node, shard);
         var flags = new StringBuilder();
-        if (node.getId().equals(slots.ownNodeId())) {
+        if (node.getId().equals(slotMap.ownNodeId())) {
             flags.append("myself,");
         }
         flags.append(isMaster ? "master" : "slave");
@@ -57,7 +57,7 @@ public final class ClusterText {
                 .append(' ')
                 .append(node.getHost())
                 .append(':')
-                .append(SlotMap.port(node, session))
+                .append(SlotMap.portForClient(node, session))
                 .append('@')
                 .append(busPort(node));
         if (!node.getHostname().isEmpty()) {
@@ -75,12 +75,12 @@ public final class ClusterText {
 
     /// Writes the slots that are moving, as Redis does for a node's own line only: `[7629->-target]` and
     /// `[7629-<-source]`, with the ids of the masters.
-    private static void writeMovingSlots(ShardEntry own, SlotMap slots, Consumer<String> output) {
-        for (var move : slots.clusterMap().getMovesList()) {
-            boolean isLeaving = move.getSource().equals(own.getId());
-            var other = slots.shard(isLeaving ? move.getTarget() : move.getSource());
-            if (other != null && (isLeaving || move.getTarget().equals(own.getId()))) {
-                output.accept(" [" + move.getSlot() + (isLeaving ? "->-" : "-<-") + other.getMaster() + "]");
+    private static void writeMovingSlots(ShardEntry ownShard, SlotMap slotMap, Consumer<String> output) {
+        for (var move : slotMap.clusterMap().getMovesList()) {
+            boolean isMigratingAway = move.getSource().equals(ownShard.getId());
+            var otherShard = slotMap.shard(isMigratingAway ? move.getTarget() : move.getSource());
+            if (otherShard != null && (isMigratingAway || move.getTarget().equals(ownShard.getId()))) {
+                output.accept(" [" + move.getSlot() + (isMigratingAway ? "->-" : "-<-") + otherShard.getMaster() + "]");
             }
         }
     }
@@ -90,46 +90,48 @@ public final class ClusterText {
     }
 
     /// Whether every slot has a master that is not failing.
-    static boolean areAllSlotsCovered(SlotMap slots) {
-        return slots.assignedSlotCount() == HashSlot.COUNT && countFailingSlots(slots) == 0;
+    static boolean areAllSlotsCovered(SlotMap slotMap) {
+        return slotMap.assignedSlotCount() == HashSlot.COUNT && countSlotsOfFailingMasters(slotMap) == 0;
     }
 
-    private static int countFailingSlots(SlotMap slots) {
-        int failing = 0;
-        for (var shard : slots.shards()) {
-            var master = slots.masterOf(shard);
+    private static int countSlotsOfFailingMasters(SlotMap slotMap) {
+        int failingSlotCount = 0;
+        for (var shard : slotMap.shards()) {
+            var master = slotMap.masterOf(shard);
             if (master == null || master.getFailing()) {
-                failing += shard.getSlotsList().stream()
+                failingSlotCount += shard.getSlotsList().stream()
                         .mapToInt(range -> range.getLast() - range.getFirst() + 1)
                         .sum();
             }
         }
-        return failing;
+        return failingSlotCount;
     }
 
     /// The text of CLUSTER INFO.
-    public static String formatInfo(ServingState state) {
+    public static String formatClusterInfo(ServingState state) {
         var map = state.slotMap();
-        var slots = isOwnNodeMissingFromMap(map) ? SlotMap.empty(map.ownNodeId()) : map;
-        int failing = countFailingSlots(slots);
-        long epoch =
-                slots.shards().stream().mapToLong(ShardEntry::getEpoch).max().orElse(0);
-        var own = slots.shardOfNode(slots.ownNodeId());
-        long size = slots.shards().stream()
+        var shownSlotMap = isOwnNodeMissingFromMap(map) ? SlotMap.empty(map.ownNodeId()) : map;
+        int failingSlotCount = countSlotsOfFailingMasters(shownSlotMap);
+        long highestEpoch = shownSlotMap.shards().stream()
+                .mapToLong(ShardEntry::getEpoch)
+                .max()
+                .orElse(0);
+        var ownShard = shownSlotMap.shardOfNode(shownSlotMap.ownNodeId());
+        long shardsWithSlotsCount = shownSlotMap.shards().stream()
                 .filter(shard -> shard.getSlotsCount() > 0)
                 .count();
         boolean isOk = state.clusterDownConfig().fullCoverageRequirement() == ClusterDownConfig.Coverage.NO
-                ? slots.assignedSlotCount() > failing
-                : areAllSlotsCovered(slots);
+                ? shownSlotMap.assignedSlotCount() > failingSlotCount
+                : areAllSlotsCovered(shownSlotMap);
         return "cluster_state:" + (isOk && !state.hasRestriction(ServingState.LEASE_EXPIRED) ? "ok" : "fail") + "\r\n"
-                + "cluster_slots_assigned:" + slots.assignedSlotCount() + "\r\n"
-                + "cluster_slots_ok:" + (slots.assignedSlotCount() - failing) + "\r\n"
+                + "cluster_slots_assigned:" + shownSlotMap.assignedSlotCount() + "\r\n"
+                + "cluster_slots_ok:" + (shownSlotMap.assignedSlotCount() - failingSlotCount) + "\r\n"
                 + "cluster_slots_pfail:0\r\n"
-                + "cluster_slots_fail:" + failing + "\r\n"
-                + "cluster_known_nodes:" + Math.max(1, slots.nodes().size()) + "\r\n"
-                + "cluster_size:" + size + "\r\n"
-                + "cluster_current_epoch:" + epoch + "\r\n"
-                + "cluster_my_epoch:" + (own == null ? 0 : own.getEpoch()) + "\r\n"
+                + "cluster_slots_fail:" + failingSlotCount + "\r\n"
+                + "cluster_known_nodes:" + Math.max(1, shownSlotMap.nodes().size()) + "\r\n"
+                + "cluster_size:" + shardsWithSlotsCount + "\r\n"
+                + "cluster_current_epoch:" + highestEpoch + "\r\n"
+                + "cluster_my_epoch:" + (ownShard == null ? 0 : ownShard.getEpoch()) + "\r\n"
                 + "cluster_stats_messages_sent:0\r\n"
                 + "cluster_stats_messages_received:0\r\n"
                 + "total_cluster_links_buffer_limit_exceeded:0\r\n";
@@ -137,7 +139,9 @@ public final class ClusterText {
 
     /// The port that Redis would use for its cluster bus. Nothing listens there, but clients parse it.
     private static int busPort(NodeEntry node) {
-        int usual = node.getPeerPort() + 10_000;
-        return node.getBusPort() != 0 ? node.getBusPort() : usual <= 65_535 ? usual : node.getPeerPort();
+        int defaultBusPort = node.getPeerPort() + 10_000;
+        return node.getBusPort() != 0
+                ? node.getBusPort()
+                : defaultBusPort <= 65_535 ? defaultBusPort : node.getPeerPort();
     }
 }

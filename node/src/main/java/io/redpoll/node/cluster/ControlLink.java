@@ -48,24 +48,24 @@ import org.jspecify.annotations.Nullable;
 /// of proposals, which run on gRPC's threads.
 public final class ControlLink implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ControlLink.class.getName());
-    private static final long HAND_OVER_RETRY_MS = 200;
+    private static final long HAND_OVER_RETRY_DELAY_MS = 200;
     private static final long REPLY_TIMEOUT_SECONDS = 10;
     private static final long APPLY_MAP_TIMEOUT_SECONDS = 2;
 
     /// Long, because a node that does not use the map of its new cluster yet could enter a second one.
     private static final long JOIN_TIMEOUT_SECONDS = 30;
 
-    private static final int REASON_LENGTH_MAX = 2 << 10;
+    private static final int REFUSAL_REASON_LENGTH_MAX = 2 << 10;
     private static final long REPLACE_SENTINEL_TIMEOUT_SECONDS = 30;
     private static final long PROPOSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
-    private static final long PROPOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long PROPOSE_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final List<HostAndPort> configuredSentinels;
-    private final SentinelStreams streams;
+    private final SentinelStreams sentinelStreams;
     private final MapFile mapFile;
     private final SentinelHostNames sentinelHostNames;
-    private final ScheduledExecutorService executor;
+    private final ScheduledExecutorService mapChangeExecutor;
     private final PendingMap pendingMapUpdate;
     private final PendingMap pendingMapAfterJoin;
     private final List<Consumer<SlotMap>> mapListeners = new CopyOnWriteArrayList<>();
@@ -84,28 +84,28 @@ public final class ControlLink implements AutoCloseable {
 
     /// @param ownNode this node, as it announces itself
     /// @param sentinels the addresses from `cluster-sentinels`
-    /// @param directory where the last map is kept
-    /// @param executor a single thread
+    /// @param stateDirectory where the last map is kept
+    /// @param mapChangeExecutor a single thread
     public ControlLink(
-            ServingState state,
+            ServingState servingState,
             NodeEntry ownNode,
             List<HostAndPort> sentinels,
-            PeerChannels peers,
-            Path directory,
-            ScheduledExecutorService executor) {
-        this.state = state;
+            PeerChannels peerChannels,
+            Path stateDirectory,
+            ScheduledExecutorService mapChangeExecutor) {
+        this.servingState = servingState;
         this.ownNode = ownNode;
         this.configuredSentinels = List.copyOf(sentinels);
-        this.streams = new SentinelStreams(
+        this.sentinelStreams = new SentinelStreams(
                 new StreamOwner(),
-                sentinel -> peers.builderFor(sentinel.host(), sentinel.port()),
+                sentinel -> peerChannels.builderFor(sentinel.host(), sentinel.port()),
                 MonotonicClock.SYSTEM,
-                executor);
-        this.mapFile = new MapFile(directory);
-        this.sentinelHostNames = new SentinelHostNames(directory);
-        this.executor = executor;
-        this.pendingMapUpdate = new PendingMap(this::applyMap, executor);
-        this.pendingMapAfterJoin = new PendingMap(this::applyMapAfterJoin, executor);
+                mapChangeExecutor);
+        this.mapFile = new MapFile(stateDirectory);
+        this.sentinelHostNames = new SentinelHostNames(stateDirectory);
+        this.mapChangeExecutor = mapChangeExecutor;
+        this.pendingMapUpdate = new PendingMap(this::applyMap, mapChangeExecutor);
+        this.pendingMapAfterJoin = new PendingMap(this::applyMapAfterJoin, mapChangeExecutor);
     }
 
     /// Adds a listener to new maps.
@@ -132,16 +132,16 @@ public final class ControlLink implements AutoCloseable {
     public void start() throws IOException {
         var savedMap = mapFile.read();
         sentinelHostNames.loadSavedNames();
-        var slots = new SlotMap(savedMap, ownNode.getId());
-        if (slots.node(ownNode.getId()) != null) {
-            state.setSlotMap(slots);
+        var slotMap = new SlotMap(savedMap, ownNode.getId());
+        if (slotMap.node(ownNode.getId()) != null) {
+            servingState.setSlotMap(slotMap);
         }
         if (ownNode.getHost().isEmpty()) {
             discoverOwnHost(savedMap);
         }
-        executor.execute(() -> {
-            mapListeners.forEach(listener -> listener.accept(state.slotMap()));
-            streams.connectIfNeeded();
+        mapChangeExecutor.execute(() -> {
+            mapListeners.forEach(listener -> listener.accept(servingState.slotMap()));
+            sentinelStreams.connectIfNeeded();
         });
     }
 
@@ -150,8 +150,8 @@ public final class ControlLink implements AutoCloseable {
     private void discoverOwnHost(ClusterMap savedMap) {
         long beganNs = System.nanoTime();
         for (var node : savedMap.getNodesList()) {
-            boolean isInTime = System.nanoTime() - beganNs < HostLookups.STARTUP_LOOKUPS_NS_MAX;
-            if (isInTime
+            boolean hasLookupTimeLeft = System.nanoTime() - beganNs < HostLookups.STARTUP_LOOKUPS_NS_MAX;
+            if (hasLookupTimeLeft
                     && !node.getId().equals(ownNode.getId())
                     && HostAndPort.isValid(node.getHost(), node.getPort())) {
                 try {
@@ -163,9 +163,9 @@ public final class ControlLink implements AutoCloseable {
                 }
             }
         }
-        var former = state.slotMap().node(ownNode.getId());
-        if (former != null) {
-            setOwnHostIfUnknown(former.getHost());
+        var formerOwnEntry = servingState.slotMap().node(ownNode.getId());
+        if (formerOwnEntry != null) {
+            setOwnHostIfUnknown(formerOwnEntry.getHost());
         }
     }
 
@@ -180,9 +180,9 @@ public final class ControlLink implements AutoCloseable {
     public synchronized void updateAnnouncement(UnaryOperator<NodeEntry> change) {
         ownNode = change.apply(ownNode);
         if (!isAnnouncementQueued.getAndSet(true)) {
-            executor.execute(() -> {
+            mapChangeExecutor.execute(() -> {
                 isAnnouncementQueued.set(false);
-                streams.announceOwnNode();
+                sentinelStreams.announceOwnNode();
             });
         }
     }
@@ -200,7 +200,7 @@ public final class ControlLink implements AutoCloseable {
     /// Connects to the sentinel inside this node.
     void connectToEmbeddedSentinel(HostAndPort sentinel) {
         embeddedSentinelAddress = sentinel;
-        runOnExecutorAndWait(streams::connectIfNeeded);
+        runOnExecutorAndWait(sentinelStreams::connectIfNeeded);
     }
 
     /// The sentinel inside this node has ended.
@@ -211,16 +211,16 @@ public final class ControlLink implements AutoCloseable {
     /// The sentinels to connect to. If they run inside nodes, `cluster-sentinels` is ignored: it names former
     /// sentinel processes, which may belong to another group by now.
     private List<HostAndPort> sentinelAddresses() {
-        boolean isConfigured = !state.slotMap().hasSentinelsInNodes();
-        var all = new LinkedHashSet<>(isConfigured ? configuredSentinels : List.of());
-        var own = embeddedSentinelAddress;
-        if (own != null) {
-            all.add(own);
+        boolean usesConfiguredSentinels = !servingState.slotMap().hasOnlyEmbeddedSentinels();
+        var addresses = new LinkedHashSet<>(usesConfiguredSentinels ? configuredSentinels : List.of());
+        var embeddedAddress = embeddedSentinelAddress;
+        if (embeddedAddress != null) {
+            addresses.add(embeddedAddress);
         }
-        state.slotMap().clusterMap().getSentinelsList().stream()
+        servingState.slotMap().clusterMap().getSentinelsList().stream()
                 .flatMap(SentinelAddresses::of)
-                .forEach(all::add);
-        return new ArrayList<>(all);
+                .forEach(addresses::add);
+        return new ArrayList<>(addresses);
     }
 
     /// The addresses to try for a sentinel that was last known at this address: see [SentinelHostNames].
@@ -230,12 +230,12 @@ public final class ControlLink implements AutoCloseable {
 
     /// Whether this node is in a cluster: its map has this node, and is not a draft.
     public boolean isInCluster() {
-        var slots = state.slotMap();
-        return slots.version() > 0 && slots.node(ownNode.getId()) != null;
+        var slotMap = servingState.slotMap();
+        return slotMap.version() > 0 && slotMap.node(ownNode.getId()) != null;
     }
 
     private void applyMap(ClusterMap map) {
-        if (map.getVersion() <= state.slotMap().version() || !isUsable(map)) {
+        if (map.getVersion() <= servingState.slotMap().version() || !checkMapAndLogRejection(map)) {
             return;
         }
         try {
@@ -248,20 +248,20 @@ public final class ControlLink implements AutoCloseable {
                     "Cannot save cluster map version " + map.getVersion() + ". It is used until a restart",
                     e);
         }
-        var former = state.slotMap().node(ownNode.getId());
+        var formerOwnEntry = servingState.slotMap().node(ownNode.getId());
         installMap(map);
         LOG.log(Level.FINE, "Using cluster map version {0}", map.getVersion());
-        var own = state.slotMap().node(ownNode.getId());
-        if (own != null) {
-            setOwnHostIfUnknown(own.getHost());
-            if (former != null && !own.equals(former) && isOwnEntryOutdated(own)) {
-                streams.announceOwnNode();
+        var ownEntryInMap = servingState.slotMap().node(ownNode.getId());
+        if (ownEntryInMap != null) {
+            setOwnHostIfUnknown(ownEntryInMap.getHost());
+            if (formerOwnEntry != null && !ownEntryInMap.equals(formerOwnEntry) && isOwnEntryOutdated(ownEntryInMap)) {
+                sentinelStreams.announceOwnNode();
             }
         }
-        streams.connectIfNeeded();
+        sentinelStreams.connectIfNeeded();
     }
 
-    private boolean isUsable(ClusterMap map) {
+    private boolean checkMapAndLogRejection(ClusterMap map) {
         var refusal = reasonToRejectMap(map);
         if (!refusal.isEmpty() && !refusal.equals(lastMapRejectionReason)) {
             LOG.warning("Cannot use cluster map version " + map.getVersion() + ": " + refusal);
@@ -273,7 +273,7 @@ public final class ControlLink implements AutoCloseable {
     /// Returns an empty string if this node can use the map.
     private String reasonToRejectMap(ClusterMap map) {
         // A node that ran one of this cluster's sentinels may run one of another cluster by now.
-        if (isInCluster() && state.slotMap().hasSentinelsInNodes() && isOfAnotherCluster(map)) {
+        if (isInCluster() && servingState.slotMap().hasOnlyEmbeddedSentinels() && isOfAnotherCluster(map)) {
             return "it belongs to another cluster";
         }
         try {
@@ -296,30 +296,30 @@ public final class ControlLink implements AutoCloseable {
 
     /// Whether the map has another entry for this process than it announces. Of two sentinels, the slower one may
     /// commit an announcement after the next one. An entry with another address may be that of a copy of this node.
-    private boolean isOwnEntryOutdated(NodeEntry own) {
-        var announced = ownNode;
-        return own.getHost().equals(announced.getHost())
-                && own.getPort() == announced.getPort()
-                && !own.toBuilder().setFailing(false).build().equals(announced);
+    private boolean isOwnEntryOutdated(NodeEntry ownEntryInMap) {
+        var announcedEntry = ownNode;
+        return ownEntryInMap.getHost().equals(announcedEntry.getHost())
+                && ownEntryInMap.getPort() == announcedEntry.getPort()
+                && !ownEntryInMap.toBuilder().setFailing(false).build().equals(announcedEntry);
     }
 
     private void installMap(ClusterMap map) {
-        var slots = new SlotMap(map, ownNode.getId());
-        state.setSlotMap(slots);
+        var slotMap = new SlotMap(map, ownNode.getId());
+        servingState.setSlotMap(slotMap);
         sentinelHostNames.lookUpNewAddresses(map);
-        mapListeners.forEach(listener -> listener.accept(slots));
+        mapListeners.forEach(listener -> listener.accept(slotMap));
     }
 
     /// Saves and uses a draft map. A draft has version 0 and contains only this node, with the slots that were assigned
     /// to it before it joined a cluster. Returns when the map is in use.
     ///
     /// @throws IOException if the draft cannot be saved
-    void applyDraftMap(ClusterMap draft) throws IOException {
-        mapFile.write(draft);
+    void applyDraftMap(ClusterMap draftMap) throws IOException {
+        mapFile.write(draftMap);
         runOnExecutorAndWait(() -> {
-            streams.disconnect();
-            installMap(draft);
-            streams.connectIfNeeded();
+            sentinelStreams.disconnect();
+            installMap(draftMap);
+            sentinelStreams.connectIfNeeded();
         });
     }
 
@@ -332,7 +332,7 @@ public final class ControlLink implements AutoCloseable {
 
     /// Runs a task on the link's thread and returns when it is done. Must not be called on that thread.
     private void runOnExecutorAndWait(Runnable task) {
-        CompletableFuture.runAsync(task, executor).join();
+        CompletableFuture.runAsync(task, mapChangeExecutor).join();
     }
 
     /// Uses a map that did not come over this link. Returns when all listeners have been called.
@@ -347,34 +347,35 @@ public final class ControlLink implements AutoCloseable {
     }
 
     private void applyMapAfterJoin(ClusterMap map) {
-        var own = state.slotMap();
+        var currentSlotMap = servingState.slotMap();
         if (!isInCluster()
                 && (isOfAnotherCluster(map)
-                        || (map.getVersion() <= own.version() && !needsOwnSentinel(own.clusterMap())))) {
-            streams.disconnect();
+                        || (map.getVersion() <= currentSlotMap.version()
+                                && !listsOwnSentinel(currentSlotMap.clusterMap())))) {
+            sentinelStreams.disconnect();
             installMap(ClusterMap.getDefaultInstance());
         }
         applyMap(map);
     }
 
     /// Whether the cluster of this map depends on the sentinel inside this node.
-    boolean needsOwnSentinel(ClusterMap map) {
+    boolean listsOwnSentinel(ClusterMap map) {
         return map.getNodesCount() > 0 && SentinelHosting.isListedAsSentinel(map, ownNode);
     }
 
     /// Whether the given map and this node's map both have nodes, but none in common.
     boolean isOfAnotherCluster(ClusterMap map) {
-        var slots = state.slotMap();
-        return slots.version() > 0
-                && slots.clusterMap().getNodesCount() > 0
+        var slotMap = servingState.slotMap();
+        return slotMap.version() > 0
+                && slotMap.clusterMap().getNodesCount() > 0
                 && map.getNodesCount() > 0
-                && map.getNodesList().stream().allMatch(node -> slots.node(node.getId()) == null);
+                && map.getNodesList().stream().allMatch(node -> slotMap.node(node.getId()) == null);
     }
 
-    private void submitMapAndWait(PendingMap pending, ClusterMap map, long timeoutSeconds) {
+    private void submitMapAndWait(PendingMap pendingMap, ClusterMap map, long timeoutSeconds) {
         long version = map.getVersion(); // so that a waiting thread does not keep the map
         try {
-            pending.offer(map).get(timeoutSeconds, TimeUnit.SECONDS);
+            pendingMap.submitForDelivery(map).get(timeoutSeconds, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException slow) {
@@ -385,7 +386,7 @@ public final class ControlLink implements AutoCloseable {
                     new Object[] {
                         Long.toString(version),
                         Long.toString(timeoutSeconds),
-                        Long.toString(state.slotMap().version())
+                        Long.toString(servingState.slotMap().version())
                     });
         } catch (RejectedExecutionException ending) {
             // The node is shutting down and needs no map.
@@ -393,7 +394,7 @@ public final class ControlLink implements AutoCloseable {
             LOG.log(
                     Level.SEVERE,
                     "Cannot apply cluster map version " + version + ": this node still uses version "
-                            + state.slotMap().version() + ". The node will apply the next version instead",
+                            + servingState.slotMap().version() + ". The node will apply the next version instead",
                     e.getCause());
         }
     }
@@ -403,16 +404,16 @@ public final class ControlLink implements AutoCloseable {
     ///
     /// @return null on success, otherwise the reason to keep this node running
     public @Nullable String awaitSentinelReplacement() throws InterruptedException {
-        var replaced = new CompletableFuture<@Nullable Void>();
+        var sentinelReplaced = new CompletableFuture<@Nullable Void>();
         Consumer<SlotMap> listener = slots -> {
-            if (!needsOwnSentinel(slots.clusterMap())) {
-                replaced.complete(null);
+            if (!listsOwnSentinel(slots.clusterMap())) {
+                sentinelReplaced.complete(null);
             }
         };
         mapListeners.add(listener);
         try {
-            listener.accept(state.slotMap());
-            replaced.get(REPLACE_SENTINEL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            listener.accept(servingState.slotMap());
+            sentinelReplaced.get(REPLACE_SENTINEL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             return null;
         } catch (TimeoutException | ExecutionException noSuccessor) {
             return "The node has left the cluster, but still runs one of its sentinels. Do not stop it until its log"
@@ -425,12 +426,12 @@ public final class ControlLink implements AutoCloseable {
 
     /// Asks the sentinels for a change of the map.
     public CompletableFuture<ProposalReply> propose(Proposal proposal) {
-        var answer = new CompletableFuture<ProposalReply>();
+        var replyFuture = new CompletableFuture<ProposalReply>();
         callSentinel(
-                answer,
+                replyFuture,
                 stub -> stub.withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .propose(proposal, new Answer<>(answer)));
-        return answer.thenCompose(this::applyMapFromReply);
+                        .propose(proposal, new Answer<>(replyFuture)));
+        return replyFuture.thenCompose(this::applyMapFromReply);
     }
 
     /// Uses the map of a reply. The result has this node's map instead, because many replies may wait at once.
@@ -438,10 +439,11 @@ public final class ControlLink implements AutoCloseable {
         var reason = reply.getReason();
         var outcome = ProposalReply.newBuilder()
                 .setAccepted(reply.getAccepted())
-                .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
+                .setReason(reason.substring(0, Math.min(reason.length(), REFUSAL_REASON_LENGTH_MAX)));
         boolean hasMap = reply.hasMap();
-        var taken = pendingMapUpdate.offer(reply.getMap());
-        return taken.thenApplyAsync(_ -> (hasMap ? outcome.setMap(slotMap().clusterMap()) : outcome).build(), executor);
+        var mapApplied = pendingMapUpdate.submitForDelivery(reply.getMap());
+        return mapApplied.thenApplyAsync(
+                _ -> (hasMap ? outcome.setMap(slotMap().clusterMap()) : outcome).build(), mapChangeExecutor);
     }
 
     /// Like [#propose(Proposal)], but waits for the reply. Retries while the sentinels elect their leader or are slow,
@@ -460,7 +462,7 @@ public final class ControlLink implements AutoCloseable {
                             .setReason("the sentinels do not answer: " + PeerErrors.describe(unanswered))
                             .build();
                 }
-                LockSupport.parkNanos(PROPOSE_RETRY_NS);
+                LockSupport.parkNanos(PROPOSE_RETRY_DELAY_NS);
             }
         }
     }
@@ -468,7 +470,7 @@ public final class ControlLink implements AutoCloseable {
     /// Which sentinel has refused the login or the certificate of this node, and why; empty if a sentinel has sent the
     /// map since then.
     public String authFailureReason() {
-        return streams.authFailureReason();
+        return sentinelStreams.authFailureReason();
     }
 
     /// Asks the sentinels to hand a shard over to another master. If a sentinel cannot be reached, tries the next
@@ -476,50 +478,54 @@ public final class ControlLink implements AutoCloseable {
     ///
     /// @param request must name the new master, so that it takes effect only once even if two sentinels receive it
     public CompletableFuture<HandOverReply> handOverShard(HandOverRequest request) {
-        var answer = new CompletableFuture<HandOverReply>();
-        askForHandOver(request, Deadline.after(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS), answer);
-        return answer;
+        var replyFuture = new CompletableFuture<HandOverReply>();
+        askForHandOver(request, Deadline.after(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS), replyFuture);
+        return replyFuture;
     }
 
-    private void askForHandOver(HandOverRequest request, Deadline deadline, CompletableFuture<HandOverReply> answer) {
-        var asked = new CompletableFuture<HandOverReply>();
-        callSentinel(asked, stub -> stub.withDeadline(deadline).handOver(request, new Answer<>(asked)));
-        asked.whenComplete((reply, failure) -> {
+    private void askForHandOver(
+            HandOverRequest request, Deadline deadline, CompletableFuture<HandOverReply> replyFuture) {
+        var attemptReply = new CompletableFuture<HandOverReply>();
+        callSentinel(attemptReply, stub -> stub.withDeadline(deadline).handOver(request, new Answer<>(attemptReply)));
+        attemptReply.whenComplete((reply, failure) -> {
             if (failure == null) {
-                answer.complete(reply);
+                replyFuture.complete(reply);
             } else if (Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE && !isClosed) {
-                executor.schedule(
-                        () -> askForHandOver(request, deadline, answer), HAND_OVER_RETRY_MS, TimeUnit.MILLISECONDS);
+                mapChangeExecutor.schedule(
+                        () -> askForHandOver(request, deadline, replyFuture),
+                        HAND_OVER_RETRY_DELAY_MS,
+                        TimeUnit.MILLISECONDS);
             } else {
-                answer.completeExceptionally(failure);
+                replyFuture.completeExceptionally(failure);
             }
         });
     }
 
-    /// Sends a request to a sentinel, or fails `answer` if there is none. Without a connection, the request first
-    /// waits for the link's thread, which may be about to connect, for example right after the start.
-    private void callSentinel(CompletableFuture<?> answer, Consumer<ControlGrpc.ControlStub> request) {
-        Runnable send = () -> {
-            var channel = streams.channelForRequest();
+    /// Sends a request to a sentinel, or fails `replyFuture` if there is none. Without a connection, the request
+    /// first waits for the link's thread, which may be about to connect, for example right after the start.
+    private void callSentinel(CompletableFuture<?> replyFuture, Consumer<ControlGrpc.ControlStub> request) {
+        Runnable sendOrFail = () -> {
+            var channel = sentinelStreams.channelForRequest();
             if (channel != null) {
                 request.accept(ControlGrpc.newStub(channel));
             } else if (knowsSentinels()) {
-                answer.completeExceptionally(
-                        Status.UNAVAILABLE.withCause(streams.lastFailure()).asRuntimeException());
+                replyFuture.completeExceptionally(Status.UNAVAILABLE
+                        .withCause(sentinelStreams.lastFailure())
+                        .asRuntimeException());
             } else {
-                answer.completeExceptionally(new IOException("no sentinel is known: set cluster-sentinels"));
+                replyFuture.completeExceptionally(new IOException("no sentinel is known: set cluster-sentinels"));
             }
         };
-        if (streams.channelForRequest() != null || isClosed) {
-            send.run();
+        if (sentinelStreams.channelForRequest() != null || isClosed) {
+            sendOrFail.run();
         } else {
-            executor.execute(send);
+            mapChangeExecutor.execute(sendOrFail);
         }
     }
 
     /// The newest map that this node has.
     SlotMap slotMap() {
-        return state.slotMap();
+        return servingState.slotMap();
     }
 
     /// This node, as it announces itself.
@@ -530,7 +536,7 @@ public final class ControlLink implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        streams.close();
+        sentinelStreams.close();
     }
 
     private final class StreamOwner implements SentinelStreams.Owner {
@@ -541,7 +547,7 @@ public final class ControlLink implements AutoCloseable {
 
         @Override
         public ClusterMap newestMap() {
-            return state.slotMap().clusterMap();
+            return servingState.slotMap().clusterMap();
         }
 
         @Override
@@ -558,18 +564,18 @@ public final class ControlLink implements AutoCloseable {
         /// node of the cluster, which may run a sentinel that this node does not know yet.
         @Override
         public List<HostAndPort> fallbackAddresses(int round) {
-            var slots = state.slotMap();
-            var all = new ArrayList<HostAndPort>();
-            slots.clusterMap().getSentinelsList().stream()
+            var slotMap = servingState.slotMap();
+            var addresses = new ArrayList<HostAndPort>();
+            slotMap.clusterMap().getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
-                    .forEach(sentinel -> all.addAll(candidateAddresses(sentinel)));
-            all.removeAll(sentinelAddresses());
-            var nodes = slots.nodes();
-            if (slots.hasSentinelsInNodes() && !nodes.isEmpty()) {
+                    .forEach(sentinel -> addresses.addAll(candidateAddresses(sentinel)));
+            addresses.removeAll(sentinelAddresses());
+            var nodes = slotMap.nodes();
+            if (slotMap.hasOnlyEmbeddedSentinels() && !nodes.isEmpty()) {
                 SentinelAddresses.ofEmbeddedSentinel(nodes.get(Math.floorMod(round, nodes.size())))
-                        .forEach(all::add);
+                        .forEach(addresses::add);
             }
-            return all;
+            return addresses;
         }
 
         @Override

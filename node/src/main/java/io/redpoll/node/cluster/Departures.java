@@ -22,45 +22,47 @@ final class Departures {
     static final long MAP_PROPAGATION_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// As in Redis, which bans a node for this long after CLUSTER FORGET.
-    private static final long NODE_RETENTION_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long DEPARTED_NODE_MEMORY_NS = TimeUnit.SECONDS.toNanos(60);
 
     private static final int REMEMBERED_NODES_MAX = 1024;
 
     /// For each slot, when it moved away; 0 if it has not.
-    private volatile @Nullable AtomicLongArray slotLeftAtNs;
+    private volatile @Nullable AtomicLongArray departureTimeNsBySlot;
 
-    private final Map<String, Long> nodeLeftAtNs = new ConcurrentHashMap<>();
+    private final Map<String, Long> departureTimeNsByNodeId = new ConcurrentHashMap<>();
 
-    void recordDepartures(SlotMap before, SlotMap after) {
+    void recordDepartures(SlotMap oldSlotMap, SlotMap newSlotMap) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (before.stateOf(slot) == SlotState.MIGRATING && after.stateOf(slot) == SlotState.MOVED_AWAY) {
+            if (oldSlotMap.stateOf(slot) == SlotState.MIGRATING && newSlotMap.stateOf(slot) == SlotState.MOVED_AWAY) {
                 ensureSlotDepartureTimes().set(slot, System.nanoTime() | 1);
             }
         }
-        nodeLeftAtNs.values().removeIf(leftAtNs -> System.nanoTime() - leftAtNs > NODE_RETENTION_NS);
-        before.nodes().stream()
+        departureTimeNsByNodeId.values().removeIf(leftAtNs -> System.nanoTime() - leftAtNs > DEPARTED_NODE_MEMORY_NS);
+        oldSlotMap.nodes().stream()
                 .map(NodeEntry::getId)
-                .filter(id -> after.node(id) == null)
-                .limit(REMEMBERED_NODES_MAX - (long) nodeLeftAtNs.size())
-                .forEach(id -> nodeLeftAtNs.put(id, System.nanoTime()));
+                .filter(id -> newSlotMap.node(id) == null)
+                .limit(REMEMBERED_NODES_MAX - (long) departureTimeNsByNodeId.size())
+                .forEach(id -> departureTimeNsByNodeId.put(id, System.nanoTime()));
     }
 
     private AtomicLongArray ensureSlotDepartureTimes() {
-        var times = slotLeftAtNs;
-        if (times == null) {
-            times = new AtomicLongArray(HashSlot.COUNT);
-            slotLeftAtNs = times;
+        var departureTimesNs = departureTimeNsBySlot;
+        if (departureTimesNs == null) {
+            departureTimesNs = new AtomicLongArray(HashSlot.COUNT);
+            departureTimeNsBySlot = departureTimesNs;
         }
-        return times;
+        return departureTimesNs;
     }
 
     boolean hasSlotRecentlyLeft(int slot) {
-        var times = slotLeftAtNs;
-        return times != null && times.get(slot) != 0 && System.nanoTime() - times.get(slot) < MAP_PROPAGATION_NS_MAX;
+        var departureTimesNs = departureTimeNsBySlot;
+        return departureTimesNs != null
+                && departureTimesNs.get(slot) != 0
+                && System.nanoTime() - departureTimesNs.get(slot) < MAP_PROPAGATION_NS_MAX;
     }
 
     boolean hasNodeRecentlyLeft(String nodeId) {
-        var leftAtNs = nodeLeftAtNs.get(nodeId);
-        return leftAtNs != null && System.nanoTime() - leftAtNs < NODE_RETENTION_NS;
+        var leftAtNs = departureTimeNsByNodeId.get(nodeId);
+        return leftAtNs != null && System.nanoTime() - leftAtNs < DEPARTED_NODE_MEMORY_NS;
     }
 }

@@ -19,9 +19,9 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
     private final SentinelHosting sentinelHosting;
     private final MembershipLock membershipLock;
     private final ClusterMeetService.OwnShard ownShard;
-    private final StreamObserver<DissolveReply> replies;
+    private final StreamObserver<DissolveReply> replyStream;
 
-    private int nextStep;
+    private int expectedStepNumber;
     private boolean holdsMembershipLock;
     private boolean isSentinelSuspended;
     private boolean hasEnded;
@@ -31,12 +31,12 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
             SentinelHosting sentinelHosting,
             MembershipLock membershipLock,
             ClusterMeetService.OwnShard ownShard,
-            StreamObserver<DissolveReply> replies) {
+            StreamObserver<DissolveReply> replyStream) {
         this.controlLink = controlLink;
         this.sentinelHosting = sentinelHosting;
         this.membershipLock = membershipLock;
         this.ownShard = ownShard;
-        this.replies = replies;
+        this.replyStream = replyStream;
     }
 
     @Override
@@ -45,7 +45,7 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
             return;
         }
         try {
-            if (request.getStepValue() != nextStep++) {
+            if (request.getStepValue() != expectedStepNumber++) {
                 throw refusalError("expects another step");
             }
             switch (request.getStep()) {
@@ -54,13 +54,13 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
                 case LEAVE -> leaveCluster();
                 case UNRECOGNIZED -> throw refusalError("does not know the step");
             }
-            replies.onNext(DissolveReply.getDefaultInstance());
+            replyStream.onNext(DissolveReply.getDefaultInstance());
         } catch (StatusRuntimeException refused) {
-            unlockAndRestartSentinel();
-            replies.onError(refused);
+            endCallAndUndoSteps();
+            replyStream.onError(refused);
         } catch (IOException | InterruptedException e) {
-            unlockAndRestartSentinel();
-            replies.onError(refusalError("cannot leave its cluster: " + PeerErrors.describe(e)));
+            endCallAndUndoSteps();
+            replyStream.onError(refusalError("cannot leave its cluster: " + PeerErrors.describe(e)));
         }
     }
 
@@ -85,10 +85,10 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
 
     /// The draft has the same shard and slots, so a key that was written since the last check stays available.
     private void leaveCluster() throws IOException {
-        var own = Objects.requireNonNull(
+        var ownShardEntry = Objects.requireNonNull(
                 controlLink.slotMap().shardOfNode(controlLink.ownNode().getId()));
-        controlLink.applyDraftMap(
-                ClusterMeetService.createDraftMap(controlLink.ownNode(), own.getId(), own.getSlotsList()));
+        controlLink.applyDraftMap(ClusterMeetService.createDraftMap(
+                controlLink.ownNode(), ownShardEntry.getId(), ownShardEntry.getSlotsList()));
         isSentinelSuspended = false;
         sentinelHosting.deleteRaftLogUnlessRunning();
         LOG.info("This node has left its empty cluster, because CLUSTER MEET merges it into another one");
@@ -115,19 +115,19 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
 
     @Override
     public void onError(Throwable cancelled) {
-        unlockAndRestartSentinel();
+        endCallAndUndoSteps();
     }
 
     @Override
     public void onCompleted() {
         if (!hasEnded) {
-            unlockAndRestartSentinel();
-            replies.onCompleted();
+            endCallAndUndoSteps();
+            replyStream.onCompleted();
         }
     }
 
     /// Releases the lock, and restarts the sentinel unless this node has left. Safe to repeat.
-    void unlockAndRestartSentinel() {
+    void endCallAndUndoSteps() {
         if (hasEnded) {
             return;
         }

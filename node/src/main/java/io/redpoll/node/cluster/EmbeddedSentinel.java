@@ -31,23 +31,23 @@ public interface EmbeddedSentinel extends AutoCloseable {
 
     /// The settings that a node passes to its sentinel.
     ///
-    /// @param id the id of the node, which is the sentinel's id, too
-    /// @param directory a directory that only the sentinel uses
+    /// @param nodeId the id of the node, which is the sentinel's id, too
+    /// @param sentinelDirectory a directory that only the sentinel uses
     /// @param address the node's announced address
     /// @param otherSentinels returns the other sentinels of the group that this one joins or belongs to; none for
     ///     a new group
     /// @param replacedSentinels the sentinels that this one replaces, although they may still answer
-    /// @param server the node's gRPC server, on which the sentinel offers its services
-    /// @param tls the TLS context for connections to the nodes' client ports
+    /// @param grpcServer the node's gRPC server, on which the sentinel offers its services
+    /// @param tlsContext the TLS context for connections to the nodes' client ports
     record Site(
-            String id,
-            Path directory,
+            String nodeId,
+            Path sentinelDirectory,
             HostAndPort address,
             Supplier<List<HostAndPort>> otherSentinels,
             List<HostAndPort> replacedSentinels,
-            PeerServer server,
+            PeerServer grpcServer,
             PeerChannels peerChannels,
-            TlsContext tls) {
+            TlsContext tlsContext) {
         public Site {
             replacedSentinels = List.copyOf(replacedSentinels);
         }
@@ -71,10 +71,10 @@ public interface EmbeddedSentinel extends AutoCloseable {
     }
 
     /// Makes another sentinel the Raft leader if this one leads. May take some seconds.
-    void transferLeadership();
+    void transferRaftLeadership();
 
     /// Whether the group has accepted this sentinel since it started, and has removed it again. Does not block.
-    boolean wasRemovedFromGroup();
+    boolean wasRemovedFromRaftGroup();
 
     @Override
     void close() throws IOException;

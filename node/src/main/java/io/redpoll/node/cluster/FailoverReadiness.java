@@ -26,22 +26,26 @@ public final class FailoverReadiness {
 
     /// How long to wait for a master that has keys or does not answer. Copying its data may take much longer than a
     /// client waits for a reply.
-    private static final Duration DATA_SYNC_WAIT_MAX = Duration.ofSeconds(2);
+    private static final Duration NON_EMPTY_MASTER_SYNC_WAIT_MAX = Duration.ofSeconds(2);
 
     private static final long STATUS_TIMEOUT_SECONDS = 5;
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final ServingState state;
-    private final TemporaryChannels channels;
-    private final Predicate<String> isSyncedWith;
+    private final ServingState servingState;
+    private final TemporaryChannels temporaryChannels;
+    private final Predicate<String> isSyncedWithMasterId;
     private final MonotonicClock clock;
 
-    /// @param isSyncedWith whether this node is connected to the master with this id, and has a copy of its data
+    /// @param isSyncedWithMasterId whether this node is connected to the master with this id, and has a copy of
+    ///     its data
     public FailoverReadiness(
-            ServingState state, PeerChannels peers, Predicate<String> isSyncedWith, MonotonicClock clock) {
-        this.state = state;
-        this.channels = new TemporaryChannels(peers);
-        this.isSyncedWith = isSyncedWith;
+            ServingState servingState,
+            PeerChannels peerChannels,
+            Predicate<String> isSyncedWithMasterId,
+            MonotonicClock clock) {
+        this.servingState = servingState;
+        this.temporaryChannels = new TemporaryChannels(peerChannels);
+        this.isSyncedWithMasterId = isSyncedWithMasterId;
         this.clock = clock;
     }
 
@@ -49,9 +53,10 @@ public final class FailoverReadiness {
     ///
     /// @return null on success, otherwise the error for the client
     @Nullable
-    String awaitSentinels() {
+    String awaitFaultTolerantSentinels() {
         if (awaitCondition(
-                READINESS_WAIT_MAX, () -> !expectsMoreSentinels(state.slotMap().clusterMap()))) {
+                READINESS_WAIT_MAX,
+                () -> !expectsMoreSentinels(servingState.slotMap().clusterMap()))) {
             return null;
         }
         return "The node has joined, but a failover may be impossible: after " + READINESS_WAIT_MAX.toSeconds()
@@ -59,31 +64,35 @@ public final class FailoverReadiness {
     }
 
     private static boolean expectsMoreSentinels(ClusterMap map) {
-        long healthyNodes =
+        long healthyNodeCount =
                 map.getNodesList().stream().filter(node -> !node.getFailing()).count();
-        return EmbeddedSentinel.needsMoreSentinels(map) && healthyNodes >= EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE;
+        return EmbeddedSentinel.needsMoreSentinels(map)
+                && healthyNodeCount >= EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE;
     }
 
     /// Waits until this node could replace its new master. A timeout is no error, because replication goes on.
-    void awaitSync(String masterId) {
-        var master = state.slotMap().node(masterId);
+    void awaitSyncWithMaster(String masterId) {
+        var master = servingState.slotMap().node(masterId);
         if (master != null && !master.getFailing()) {
-            awaitCondition(hasNoKeys(master) ? READINESS_WAIT_MAX : DATA_SYNC_WAIT_MAX, () -> !isCatchingUp(masterId));
+            awaitCondition(
+                    hasNoKeys(master) ? READINESS_WAIT_MAX : NON_EMPTY_MASTER_SYNC_WAIT_MAX,
+                    () -> !isCatchingUp(masterId));
         }
     }
 
     /// Whether this node is a replica of that master, and has no copy of its data or does not vote yet.
     private boolean isCatchingUp(String masterId) {
-        var slots = state.slotMap();
-        var shard = slots.shardOfNode(slots.ownNodeId());
+        var slotMap = servingState.slotMap();
+        var shard = slotMap.shardOfNode(slotMap.ownNodeId());
         return shard != null
                 && shard.getMaster().equals(masterId)
-                && (!isSyncedWith.test(masterId) || shard.getJoiningList().contains(slots.ownNodeId()));
+                && (!isSyncedWithMasterId.test(masterId)
+                        || shard.getJoiningList().contains(slotMap.ownNodeId()));
     }
 
     private boolean hasNoKeys(NodeEntry node) {
         try {
-            var status = channels.callNode(
+            var status = temporaryChannels.callNode(
                     node,
                     channel -> ShardGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)

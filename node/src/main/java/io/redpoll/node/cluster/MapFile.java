@@ -13,8 +13,8 @@ final class MapFile {
 
     private final Path file;
 
-    MapFile(Path directory) {
-        file = directory.resolve(FILE_NAME);
+    MapFile(Path stateDirectory) {
+        file = stateDirectory.resolve(FILE_NAME);
     }
 
     /// The map, an empty one if there is none.

@@ -23,8 +23,8 @@ final class MembershipLock {
         lockWithin(0);
     }
 
-    private void lockWithin(int seconds) throws InterruptedException {
-        if (!permit.tryAcquire(seconds, TimeUnit.SECONDS)) {
+    private void lockWithin(int timeoutSeconds) throws InterruptedException {
+        if (!permit.tryAcquire(timeoutSeconds, TimeUnit.SECONDS)) {
             throw retryableError("a node is busy with another CLUSTER MEET");
         }
     }

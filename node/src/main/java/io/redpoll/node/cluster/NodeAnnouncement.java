@@ -27,82 +27,94 @@ public final class NodeAnnouncement {
     /// is the address from which this machine reaches the sentinels. If there is no such address, the host is
     /// empty, and other nodes use the address that they see.
     ///
-    /// @param directory the directory that may contain a saved cluster map. A node with a map can start without
-    ///     `cluster-sentinels`
+    /// @param stateDirectory the directory that may contain a saved cluster map. A node with a map can start
+    ///     without `cluster-sentinels`
     /// @throws IOException if no name in `cluster-sentinels` can be resolved, and there is no saved map
-    public static NodeEntry createNodeEntry(Config config, String id, Path directory) throws IOException {
-        var server = ServerConfig.of(config);
-        var cluster = ClusterConfig.of(config);
-        var replication = ReplicationConfig.of(config);
-        boolean clustered = cluster.isEnabled();
-        int port = clustered ? cluster.announcePort() : replication.announcePort();
-        int tlsPort = clustered ? cluster.announceTlsPort() : 0;
+    public static NodeEntry createNodeEntry(Config config, String nodeId, Path stateDirectory) throws IOException {
+        var serverConfig = ServerConfig.of(config);
+        var clusterConfig = ClusterConfig.of(config);
+        var replicationConfig = ReplicationConfig.of(config);
+        boolean isClusterEnabled = clusterConfig.isEnabled();
+        int port = isClusterEnabled ? clusterConfig.announcePort() : replicationConfig.announcePort();
+        int tlsPort = isClusterEnabled ? clusterConfig.announceTlsPort() : 0;
 
-        String host = clustered ? cluster.announceHost() : replication.announceHost();
+        String host = isClusterEnabled ? clusterConfig.announceHost() : replicationConfig.announceHost();
         var entry = NodeEntry.newBuilder()
-                .setId(id)
-                .setHost(host.isEmpty() ? defaultHost(server, cluster, directory) : host)
-                .setPort(port != 0 ? port : clustered && server.port() != 0 ? server.port() : server.peerPort())
-                .setTlsPort(tlsPort != 0 ? tlsPort : server.tlsPort())
-                .setBusPort(clustered ? cluster.announceBusPort() : 0)
-                .setHostname(clustered ? cluster.announceHostname() : "")
-                .setNodeTimeoutMs(clustered ? ClusterConfig.announcedNodeTimeoutMs(config) : 0)
+                .setId(nodeId)
+                .setHost(host.isEmpty() ? defaultHost(serverConfig, clusterConfig, stateDirectory) : host)
+                .setPort(
+                        port != 0
+                                ? port
+                                : isClusterEnabled && serverConfig.port() != 0
+                                        ? serverConfig.port()
+                                        : serverConfig.peerPort())
+                .setTlsPort(tlsPort != 0 ? tlsPort : serverConfig.tlsPort())
+                .setBusPort(isClusterEnabled ? clusterConfig.announceBusPort() : 0)
+                .setHostname(isClusterEnabled ? clusterConfig.announceHostname() : "")
+                .setNodeTimeoutMs(isClusterEnabled ? ClusterConfig.announcedNodeTimeoutMs(config) : 0)
                 .setAvailabilityZone(ClusterConfig.availabilityZone(config));
-        entry.setPeerPort(clustered && server.peerPort() == server.tlsPort() ? entry.getTlsPort() : entry.getPort());
-        if (clustered && cluster.preferredShardNumber() != ClusterConfig.ANY_SHARD) {
-            entry.setShard(cluster.preferredShardNumber());
+        entry.setPeerPort(
+                isClusterEnabled && serverConfig.peerPort() == serverConfig.tlsPort()
+                        ? entry.getTlsPort()
+                        : entry.getPort());
+        if (isClusterEnabled && clusterConfig.preferredShardNumber() != ClusterConfig.ANY_SHARD) {
+            entry.setShard(clusterConfig.preferredShardNumber());
         }
-        return clustered ? withClientAddress(entry.build(), ExternalAccessConfig.of(config)) : entry.build();
+        return isClusterEnabled ? withClientAddress(entry.build(), ExternalAccessConfig.of(config)) : entry.build();
     }
 
     /// Adds the address for clients, if it differs from the address for other nodes. It comes from
     /// `cluster-announce-client-…`, and defaults to the ports that the node listens on.
-    public static NodeEntry withClientAddress(NodeEntry node, ExternalAccessConfig external) {
+    public static NodeEntry withClientAddress(NodeEntry node, ExternalAccessConfig externalAccess) {
         var entry = node.toBuilder().clearClientAddress();
-        boolean isAnnounced =
-                !external.announceHost().isEmpty() || external.announcePort() != 0 || external.announceTlsPort() != 0;
-        if (!external.hasExternalPort() && !isAnnounced) {
+        boolean hasAnnouncedClientAddress = !externalAccess.announceHost().isEmpty()
+                || externalAccess.announcePort() != 0
+                || externalAccess.announceTlsPort() != 0;
+        if (!externalAccess.hasExternalPort() && !hasAnnouncedClientAddress) {
             return entry.build();
         }
-        int port = external.hasExternalPort() ? external.externalPort() : node.getPort();
-        int tlsPort = external.hasExternalPort() ? external.externalTlsPort() : node.getTlsPort();
-        port = external.announcePort() != 0 ? external.announcePort() : port;
-        tlsPort = external.announceTlsPort() != 0 ? external.announceTlsPort() : tlsPort;
+        int port = externalAccess.hasExternalPort() ? externalAccess.externalPort() : node.getPort();
+        int tlsPort = externalAccess.hasExternalPort() ? externalAccess.externalTlsPort() : node.getTlsPort();
+        port = externalAccess.announcePort() != 0 ? externalAccess.announcePort() : port;
+        tlsPort = externalAccess.announceTlsPort() != 0 ? externalAccess.announceTlsPort() : tlsPort;
         return entry.setClientAddress(ClientAddress.newBuilder()
-                        .setHost(external.announceHost())
+                        .setHost(externalAccess.announceHost())
                         .setPort(port != 0 ? port : tlsPort)
                         .setTlsPort(tlsPort)
-                        .setOnlyExternal(external.hasExternalPort()))
+                        .setOnlyExternal(externalAccess.hasExternalPort()))
                 .build();
     }
 
-    private static String defaultHost(ServerConfig server, ClusterConfig cluster, Path directory) throws IOException {
-        var bound = BindAddresses.reachableHosts(server.bindAddresses()).getFirst();
-        if (!WILDCARD_ADDRESSES.contains(bound)) {
-            return bound;
+    private static String defaultHost(ServerConfig serverConfig, ClusterConfig clusterConfig, Path stateDirectory)
+            throws IOException {
+        var boundHost =
+                BindAddresses.reachableHosts(serverConfig.bindAddresses()).getFirst();
+        if (!WILDCARD_ADDRESSES.contains(boundHost)) {
+            return boundHost;
         }
-        IOException unknown = null;
-        for (var sentinel : cluster.sentinelAddresses()) {
+        IOException lookupFailure = null;
+        for (var sentinel : clusterConfig.sentinelAddresses()) {
             try {
                 return localAddressTowards(sentinel);
             } catch (IOException e) {
-                unknown = e; // the name of a container is gone while it is down
+                lookupFailure = e; // the name of a container is gone while it is down
             }
         }
-        if (unknown != null
-                && cluster.isEnabled()
-                && new MapFile(directory).read().getNodesCount() == 0) {
-            throw unknown;
+        if (lookupFailure != null
+                && clusterConfig.isEnabled()
+                && new MapFile(stateDirectory).read().getNodesCount() == 0) {
+            throw lookupFailure;
         }
         return "";
     }
 
-    /// The local address from which this machine reaches `other`. This only consults the routing table, because
-    /// connecting a datagram socket sends nothing.
-    public static String localAddressTowards(HostAndPort other) throws IOException {
+    /// The local address from which this machine reaches `remoteAddress`. This only consults the routing table,
+    /// because connecting a datagram socket sends nothing.
+    public static String localAddressTowards(HostAndPort remoteAddress) throws IOException {
         try (var socket = new DatagramSocket()) {
-            var address = HostLookups.FOR_KNOWN_HOSTS.resolve(other.host()).getFirst();
-            socket.connect(new InetSocketAddress(address, other.port()));
+            var address =
+                    HostLookups.FOR_KNOWN_HOSTS.resolve(remoteAddress.host()).getFirst();
+            socket.connect(new InetSocketAddress(address, remoteAddress.port()));
             return socket.getLocalAddress().getHostAddress();
         }
     }

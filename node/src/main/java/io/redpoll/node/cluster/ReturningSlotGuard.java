@@ -28,20 +28,20 @@ public final class ReturningSlotGuard {
 
     private static final int DEFAULT_DATABASE = 0;
 
-    private final ServingState state;
-    private final TemporaryChannels channels;
+    private final ServingState servingState;
+    private final TemporaryChannels temporaryChannels;
     private final Keyspace keyspace;
     private final IntFunction<@Nullable String> deleteLocalStaleKeys;
 
     /// @param deleteLocalStaleKeys deletes the old copies that this node has in a slot; returns the reason if it
     ///     fails
     public ReturningSlotGuard(
-            ServingState state,
-            PeerChannels peers,
+            ServingState servingState,
+            PeerChannels peerChannels,
             Keyspace keyspace,
             IntFunction<@Nullable String> deleteLocalStaleKeys) {
-        this.state = state;
-        this.channels = new TemporaryChannels(peers);
+        this.servingState = servingState;
+        this.temporaryChannels = new TemporaryChannels(peerChannels);
         this.keyspace = keyspace;
         this.deleteLocalStaleKeys = deleteLocalStaleKeys;
     }
@@ -52,23 +52,24 @@ public final class ReturningSlotGuard {
     /// @return null on success, otherwise the reason of the failure
     @Nullable
     String deleteStaleKeysOnMaster(int slot, String masterId) {
-        var slots = state.slotMap();
-        if (masterId.equals(slots.ownNodeId())) {
-            return slots.stateOf(slot) == SlotState.MOVED_AWAY ? deleteLocalStaleKeys.apply(slot) : null;
+        var slotMap = servingState.slotMap();
+        if (masterId.equals(slotMap.ownNodeId())) {
+            return slotMap.stateOf(slot) == SlotState.MOVED_AWAY ? deleteLocalStaleKeys.apply(slot) : null;
         }
-        var shard = slots.shardOfNode(masterId);
-        var master = slots.node(masterId);
+        var shard = slotMap.shardOfNode(masterId);
+        var master = slotMap.node(masterId);
         if (shard == null
                 || master == null
                 || !SlotRanges.of(shard.getMovedAwayList()).get(slot)) {
             return null;
         }
-        return requestDeletion(master, slot);
+        return askMasterToDeleteStaleKeys(master, slot);
     }
 
-    private @Nullable String requestDeletion(NodeEntry master, int slot) {
+    private @Nullable String askMasterToDeleteStaleKeys(NodeEntry master, int slot) {
         try {
-            var refusal = channels.callNode(
+            var refusal = temporaryChannels
+                    .callNode(
                             master,
                             channel -> SlotReceiverGrpc.newBlockingStub(channel)
                                     .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -89,9 +90,9 @@ public final class ReturningSlotGuard {
 
     /// Whether this node has keys in a slot that are neither old copies nor copies from an unfinished atomic migration.
     boolean hasLiveKeys(int slot) {
-        var slots = state.slotMap();
-        return slots.stateOf(slot) != SlotState.MOVED_AWAY
-                && slots.stateOf(slot) != SlotState.IMPORTING_ATOMICALLY
+        var slotMap = servingState.slotMap();
+        return slotMap.stateOf(slot) != SlotState.MOVED_AWAY
+                && slotMap.stateOf(slot) != SlotState.IMPORTING_ATOMICALLY
                 && keyspace.keyCount(DEFAULT_DATABASE, slot) > 0;
     }
 
@@ -101,7 +102,7 @@ public final class ReturningSlotGuard {
     /// @return null if the node is empty now, otherwise an error message
     public @Nullable String deleteAllLocalStaleKeys(String otherKeysError) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (state.slotMap().stateOf(slot) == SlotState.MOVED_AWAY
+            if (servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY
                     && keyspace.keyCount(DEFAULT_DATABASE, slot) > 0) {
                 var failure = deleteLocalStaleKeys.apply(slot);
                 if (failure != null) {

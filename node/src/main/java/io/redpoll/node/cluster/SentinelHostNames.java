@@ -31,10 +31,10 @@ final class SentinelHostNames {
     private static final String FILE_NAME = "cluster.names";
 
     private final Path file;
-    private final AtomicReference<Map<String, String>> nameOfAddress = new AtomicReference<>(Map.of());
+    private final AtomicReference<Map<String, String>> hostNameByIpAddress = new AtomicReference<>(Map.of());
 
     /// The addresses that were last looked up in DNS.
-    private final AtomicReference<Set<String>> lastLookedUpAddresses = new AtomicReference<>(Set.of());
+    private final AtomicReference<Set<String>> lastLookedUpIpAddresses = new AtomicReference<>(Set.of());
 
     /// Whether a thread waits for its turn to look up addresses.
     private final AtomicBoolean isLookupQueued = new AtomicBoolean();
@@ -46,7 +46,7 @@ final class SentinelHostNames {
     /// Reads the names that were saved before a restart.
     void loadSavedNames() throws IOException {
         if (Files.exists(file)) {
-            nameOfAddress.set(Files.readAllLines(file).stream()
+            hostNameByIpAddress.set(Files.readAllLines(file).stream()
                     .map(line -> line.split(" ", 2))
                     .filter(words -> words.length == 2)
                     .collect(Collectors.toUnmodifiableMap(words -> words[0], words -> words[1])));
@@ -60,7 +60,7 @@ final class SentinelHostNames {
                 .filter(host -> NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host))
                 .collect(Collectors.toSet());
         if (!addresses.isEmpty()
-                && !addresses.equals(lastLookedUpAddresses.getAndSet(addresses))
+                && !addresses.equals(lastLookedUpIpAddresses.getAndSet(addresses))
                 && !isLookupQueued.getAndSet(true)) {
             Thread.ofVirtual().name("machine names").start(this::lookUpAndSaveNames);
         }
@@ -68,22 +68,23 @@ final class SentinelHostNames {
 
     private synchronized void lookUpAndSaveNames() {
         isLookupQueued.set(false);
-        var names = new TreeMap<String, String>();
-        for (var address : lastLookedUpAddresses.get()) {
+        var hostNameByAddress = new TreeMap<String, String>();
+        for (var address : lastLookedUpIpAddresses.get()) {
             var name = reverseLookUp(address);
             if (!name.equals(address)) {
-                names.put(address, name);
+                hostNameByAddress.put(address, name);
             }
         }
         // While DNS does not answer, the former names are better than none.
-        if (names.isEmpty() || names.equals(nameOfAddress.getAndSet(Map.copyOf(names)))) {
+        if (hostNameByAddress.isEmpty()
+                || hostNameByAddress.equals(hostNameByIpAddress.getAndSet(Map.copyOf(hostNameByAddress)))) {
             return;
         }
-        var lines = names.entrySet().stream()
+        var fileContent = hostNameByAddress.entrySet().stream()
                 .map(entry -> entry.getKey() + " " + entry.getValue() + "\n")
                 .collect(Collectors.joining());
         try {
-            DurableFile.write(file, lines.getBytes(StandardCharsets.UTF_8));
+            DurableFile.write(file, fileContent.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.log(Level.WARNING, "Cannot write the names of the sentinels to cluster.names: {0}", e.getMessage());
         }
@@ -101,7 +102,7 @@ final class SentinelHostNames {
     /// The addresses to try for a sentinel: the given one, and the same port at its machine's host name.
     List<HostAndPort> candidateAddresses(HostAndPort sentinel) {
         var candidateAddresses = new ArrayList<>(List.of(sentinel));
-        var name = nameOfAddress.get().get(sentinel.host());
+        var name = hostNameByIpAddress.get().get(sentinel.host());
         if (name != null) {
             candidateAddresses.add(new HostAndPort(name, sentinel.port()));
         }

@@ -50,23 +50,23 @@ public final class SentinelHosting implements AutoCloseable {
     private static final int REPLY_TIMEOUT_MS = 1_000;
 
     /// A forged map can list hundreds of silent addresses, and the caller may hold this object's monitor.
-    private static final int QUERIED_ADDRESSES_MAX = 20;
+    private static final int SENTINELS_ASKED_FOR_MAP_MAX = 20;
 
     private static final long CHECK_INTERVAL_MS = 1_000;
-    private static final long JOIN_RETRY_MS = 10_000;
-    private static final int THREADS_MAX = 4;
+    private static final long JOIN_RETRY_DELAY_MS = 10_000;
+    private static final int START_STOP_THREADS_MAX = 4;
 
     private final ControlLink controlLink;
     private final Path sentinelDirectory;
-    private final PeerServer server;
+    private final PeerServer grpcServer;
     private final PeerChannels peerChannels;
-    private final TlsContext tls;
+    private final TlsContext tlsContext;
     private final MonotonicClock clock;
-    private final ScheduledExecutorService executor;
-    private final Map<String, Long> failingSinceNs = new HashMap<>();
+    private final ScheduledExecutorService mapChangeExecutor;
+    private final Map<String, Long> failingSinceNsByNodeId = new HashMap<>();
 
     /// One permit for each thread that starts or stops the sentinel.
-    private final Semaphore threadPermits = new Semaphore(THREADS_MAX);
+    private final Semaphore startStopThreadPermits = new Semaphore(START_STOP_THREADS_MAX);
 
     /// The map of the last call of [#restartSentinel(ClusterMap)], while a thread works on it or on an earlier
     /// one.
@@ -75,42 +75,42 @@ public final class SentinelHosting implements AutoCloseable {
     /// Whether another call of [#onMapChanged] is scheduled. Used only by the map's thread.
     private boolean isCheckScheduled;
 
-    private volatile @Nullable EmbeddedSentinel sentinel;
+    private volatile @Nullable EmbeddedSentinel runningSentinel;
 
     /// The ids of the nodes that have to start a sentinel. Used only by the map's thread.
-    private List<String> candidateNodeIds = List.of();
+    private List<String> nodeIdsDueToHostSentinel = List.of();
 
     /// Whether this node has begun to run a sentinel that the map does not list yet. Used only by the map's
     /// thread.
-    private boolean isJoiningGroup;
+    private boolean isJoiningRaftGroup;
 
     /// Whether the map has listed the sentinel of this node since it was started. Used only by the map's
     /// thread.
-    private boolean wasListedInMap;
+    private boolean wasOwnSentinelListedInMap;
 
     /// The thread that is starting the sentinel. It may wait long for other machines, so [#close()] interrupts it.
-    private volatile @Nullable Thread startingThread;
+    private volatile @Nullable Thread sentinelStartingThread;
 
     private volatile boolean isClosed;
 
     /// @param dataDirectory the node's data directory
-    /// @param tls the TLS context for connections to the nodes' client ports
-    /// @param executor the executor that runs the listeners of the cluster map
+    /// @param tlsContext the TLS context for connections to the nodes' client ports
+    /// @param mapChangeExecutor the executor that runs the listeners of the cluster map
     public SentinelHosting(
             ControlLink controlLink,
             Path dataDirectory,
-            PeerServer server,
+            PeerServer grpcServer,
             PeerChannels peerChannels,
-            TlsContext tls,
+            TlsContext tlsContext,
             MonotonicClock clock,
-            ScheduledExecutorService executor) {
+            ScheduledExecutorService mapChangeExecutor) {
         this.controlLink = controlLink;
         this.sentinelDirectory = dataDirectory.resolve("sentinel");
-        this.server = server;
+        this.grpcServer = grpcServer;
         this.peerChannels = peerChannels;
-        this.tls = tls;
+        this.tlsContext = tlsContext;
         this.clock = clock;
-        this.executor = executor;
+        this.mapChangeExecutor = mapChangeExecutor;
     }
 
     /// Starts the sentinel that this node had before, unless it was replaced meanwhile. Returns at once.
@@ -123,11 +123,11 @@ public final class SentinelHosting implements AutoCloseable {
     }
 
     private void restartWithLatestMap() {
-        var kept = Objects.requireNonNull(latestMapForRestart.get());
+        var mapForRestart = Objects.requireNonNull(latestMapForRestart.get());
         try {
-            restartWithRetries(kept);
+            restartWithRetries(mapForRestart);
         } finally {
-            if (!latestMapForRestart.compareAndSet(kept, null)) {
+            if (!latestMapForRestart.compareAndSet(mapForRestart, null)) {
                 Thread.ofVirtual().name("embedded sentinel").start(this::restartWithLatestMap);
             }
         }
@@ -137,11 +137,11 @@ public final class SentinelHosting implements AutoCloseable {
     /// remaining nodes are no majority, and so cannot replace this one.
     void restartIfNeededForQuorum(ClusterMap savedMap) throws IOException {
         deleteFormerRaftLog(savedMap);
-        long remaining = savedMap.getNodesList().stream()
+        long remainingSentinelCount = savedMap.getNodesList().stream()
                 .filter(node -> !node.getFailing() && isListedAsSentinel(savedMap, node))
                 .count();
         if (savedMap.getVersion() > 0
-                && 2 * remaining <= savedMap.getSentinelsCount()
+                && 2 * remainingSentinelCount <= savedMap.getSentinelsCount()
                 && Files.exists(sentinelDirectory)) {
             controlLink.applyMapAndWait(savedMap);
             restartSentinel(savedMap);
@@ -180,15 +180,15 @@ public final class SentinelHosting implements AutoCloseable {
     ///
     /// @param map of the cluster that this node has left or is joining; the log stays if that still needs it
     void deleteFormerRaftLog(ClusterMap map) throws IOException {
-        boolean isNeeded = map.getVersion() == 0 || controlLink.needsOwnSentinel(map);
-        if (!isNeeded && !controlLink.isInCluster() && startingThread == null) {
+        boolean isRaftLogNeeded = map.getVersion() == 0 || controlLink.listsOwnSentinel(map);
+        if (!isRaftLogNeeded && !controlLink.isInCluster() && sentinelStartingThread == null) {
             deleteRaftLogUnlessRunning();
         }
     }
 
     /// A newer map may have made this node start a sentinel meanwhile.
     synchronized void deleteRaftLogUnlessRunning() throws IOException {
-        if (sentinel == null && Files.exists(sentinelDirectory)) {
+        if (runningSentinel == null && Files.exists(sentinelDirectory)) {
             deleteRecursively(sentinelDirectory);
         }
     }
@@ -205,19 +205,21 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// The newest of the given map and the maps of the other sentinels. This node may have been down for a long time.
     private ClusterMap fetchNewestMap(ClusterMap knownMap) {
-        var newest = knownMap;
-        for (var other : otherSentinelAddresses(knownMap).stream()
-                .limit(QUERIED_ADDRESSES_MAX)
+        var newestMap = knownMap;
+        for (var sentinelAddress : otherSentinelAddresses(knownMap).stream()
+                .limit(SENTINELS_ASKED_FOR_MAP_MAX)
                 .toList()) {
-            var channel = peerChannels.builderFor(other.host(), other.port()).build();
+            var channel = peerChannels
+                    .builderFor(sentinelAddress.host(), sentinelAddress.port())
+                    .build();
             try {
-                var theirs = ControlGrpc.newBlockingStub(channel)
+                var sentinelMap = ControlGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(REPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                         .getMap(GetMapRequest.getDefaultInstance());
-                if (theirs.getVersion() > newest.getVersion()
-                        && !(controlLink.isInCluster() && controlLink.isOfAnotherCluster(theirs))) {
-                    MapCheck.validateAndEstimateHeapBytes(theirs);
-                    newest = theirs;
+                if (sentinelMap.getVersion() > newestMap.getVersion()
+                        && !(controlLink.isInCluster() && controlLink.isOfAnotherCluster(sentinelMap))) {
+                    MapCheck.validateAndEstimateHeapBytes(sentinelMap);
+                    newestMap = sentinelMap;
                 }
             } catch (StatusRuntimeException | IllegalArgumentException noMap) {
                 // The other sentinel is starting as well, is down, or has a map that this node cannot use.
@@ -225,7 +227,7 @@ public final class SentinelHosting implements AutoCloseable {
                 channel.shutdownNow();
             }
         }
-        return newest;
+        return newestMap;
     }
 
     static boolean isListedAsSentinel(ClusterMap map, NodeEntry node) {
@@ -259,39 +261,39 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// A log that was not resumed belongs to a cluster that this node has left, and would revive that group.
     private void moveOldRaftLogAside() throws IOException {
-        if (sentinel == null && Files.isDirectory(sentinelDirectory)) {
-            var aside = sentinelDirectory.resolveSibling("sentinel.former");
-            if (Files.exists(aside)) {
-                deleteRecursively(aside);
+        if (runningSentinel == null && Files.isDirectory(sentinelDirectory)) {
+            var formerLogDirectory = sentinelDirectory.resolveSibling("sentinel.former");
+            if (Files.exists(formerLogDirectory)) {
+                deleteRecursively(formerLogDirectory);
             }
-            Files.move(sentinelDirectory, aside);
-            LOG.log(Level.INFO, "Starting a new cluster. The former Raft log was moved to {0}", aside);
+            Files.move(sentinelDirectory, formerLogDirectory);
+            LOG.log(Level.INFO, "Starting a new cluster. The former Raft log was moved to {0}", formerLogDirectory);
         }
     }
 
     /// Starts a sentinel in this node. Returns when it answers.
     ///
-    /// @param others the other sentinels of the group to join; empty for a new group
-    void startSentinel(List<HostAndPort> others) throws IOException, InterruptedException {
-        startSentinel(others, List.of());
+    /// @param otherSentinels the other sentinels of the group to join; empty for a new group
+    void startSentinel(List<HostAndPort> otherSentinels) throws IOException, InterruptedException {
+        startSentinel(otherSentinels, List.of());
     }
 
-    private synchronized void startSentinel(List<HostAndPort> others, List<HostAndPort> replacedSentinels)
+    private synchronized void startSentinel(List<HostAndPort> otherSentinels, List<HostAndPort> replacedSentinels)
             throws IOException, InterruptedException {
         if (Context.current().isCancelled()) {
             throw new IOException("the caller has left during an earlier start");
         }
-        startingThread = Thread.currentThread();
+        sentinelStartingThread = Thread.currentThread();
         try {
-            if (sentinel == null && !isClosed) {
-                createSentinel(others, replacedSentinels);
+            if (runningSentinel == null && !isClosed) {
+                createSentinel(otherSentinels, replacedSentinels);
             }
         } finally {
-            startingThread = null;
+            sentinelStartingThread = null;
         }
     }
 
-    private void createSentinel(List<HostAndPort> others, List<HostAndPort> replacedSentinels)
+    private void createSentinel(List<HostAndPort> otherSentinels, List<HostAndPort> replacedSentinels)
             throws IOException, InterruptedException {
         var provider = ServiceLoader.load(EmbeddedSentinel.Provider.class)
                 .findFirst()
@@ -304,16 +306,16 @@ public final class SentinelHosting implements AutoCloseable {
                 sentinelDirectory,
                 address,
                 () -> Stream.concat(
-                                others.stream(),
+                                otherSentinels.stream(),
                                 otherSentinelAddresses(controlLink.slotMap().clusterMap()).stream())
                         .distinct()
                         .toList(),
                 replacedSentinels,
-                server,
+                grpcServer,
                 peerChannels,
-                tls);
+                tlsContext);
         try {
-            sentinel = provider.start(site);
+            runningSentinel = provider.start(site);
         } catch (RuntimeException e) { // so that callers try again, whatever the other sentinels have replied
             throw new IOException(ErrorText.of(e), e);
         }
@@ -322,73 +324,75 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Starts a sentinel if the cluster has too few and this node is next in the map's order. Called by the map's
     /// thread.
-    void onMapChanged(SlotMap slots) {
-        var map = slots.clusterMap();
+    void onMapChanged(SlotMap slotMap) {
+        var map = slotMap.clusterMap();
         if (isListedAsSentinel(map, controlLink.ownNode())) {
-            isJoiningGroup = false;
+            isJoiningRaftGroup = false;
             // If another sentinel gets this one's former address, the map drops this one until it has its new address.
             // So an entry counts only if it has the current address.
-            var ownIfKnown =
+            var ownSentinelAddresses =
                     SentinelAddresses.ofEmbeddedSentinel(controlLink.ownNode()).toList();
-            wasListedInMap |= map.getSentinelsList().stream()
+            wasOwnSentinelListedInMap |= map.getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
-                    .anyMatch(ownIfKnown::contains);
-        } else if (wasListedInMap) {
-            wasListedInMap =
-                    (startingThread != null || sentinel != null) && !tryStartThread(this::stopReplacedSentinel);
-        } else if (isJoiningGroup) {
-            var running = sentinel;
-            if (running != null && running.wasRemovedFromGroup()) {
+                    .anyMatch(ownSentinelAddresses::contains);
+        } else if (wasOwnSentinelListedInMap) {
+            wasOwnSentinelListedInMap = (sentinelStartingThread != null || runningSentinel != null)
+                    && !tryStartThread(this::stopReplacedSentinel);
+        } else if (isJoiningRaftGroup) {
+            var running = runningSentinel;
+            if (running != null && running.wasRemovedFromRaftGroup()) {
                 tryStartThread(this::stopSentinelIfRemoved);
             }
             scheduleCheck();
         }
         // New sentinels send a map before they have added themselves to it. A node cannot join a group that it does not
         // know, and would start a second one.
-        if (!slots.hasSentinelsInNodes() || isListedAsSentinel(map, controlLink.ownNode())) {
-            candidateNodeIds = List.of(); // a turn must not carry over to this node's next cluster
+        if (!slotMap.hasOnlyEmbeddedSentinels() || isListedAsSentinel(map, controlLink.ownNode())) {
+            nodeIdsDueToHostSentinel = List.of(); // a turn must not carry over to this node's next cluster
             return;
         }
-        trackFailingNodes(slots);
-        var present = map.getSentinelsList().stream()
-                .filter(entry ->
-                        slots.node(entry.getId()) != null && !isDownFor(DOWNTIME_BEFORE_REPLACEMENT_NS, entry.getId()))
+        trackFailingNodes(slotMap);
+        var liveSentinels = map.getSentinelsList().stream()
+                .filter(entry -> slotMap.node(entry.getId()) != null
+                        && !isDownFor(DOWNTIME_BEFORE_REPLACEMENT_NS, entry.getId()))
                 .toList();
-        int missing = Math.max(0, EmbeddedSentinel.sentinelCountFor(map.getNodesCount()) - present.size());
-        var former = candidateNodeIds.stream()
+        int missingSentinelCount =
+                Math.max(0, EmbeddedSentinel.sentinelCountFor(map.getNodesCount()) - liveSentinels.size());
+        var formerCandidateIds = nodeIdsDueToHostSentinel.stream()
                 .filter(id -> !isDownFor(CANDIDATE_DOWNTIME_NS_MAX, id))
                 .toList();
-        var next = chooseCandidates(map, former, missing);
-        candidateNodeIds = next.stream().map(NodeEntry::getId).toList();
-        boolean isTurn = next.stream().anyMatch(node -> node.getId().equals(slots.ownNodeId()));
-        if (isTurn && !isJoiningGroup) {
+        var candidates = chooseNodesToHostSentinels(map, formerCandidateIds, missingSentinelCount);
+        nodeIdsDueToHostSentinel = candidates.stream().map(NodeEntry::getId).toList();
+        boolean isOwnNodeCandidate =
+                candidates.stream().anyMatch(node -> node.getId().equals(slotMap.ownNodeId()));
+        if (isOwnNodeCandidate && !isJoiningRaftGroup) {
             // If the nodes of all sentinels have left the cluster, those sentinels are still the only ones that know
             // the group.
-            var group = present.isEmpty() ? map.getSentinelsList() : present;
-            var others = Stream.concat(
-                            group.stream().flatMap(SentinelAddresses::of),
-                            next.stream()
-                                    .filter(node -> !node.getId().equals(slots.ownNodeId()))
+            var groupMembers = liveSentinels.isEmpty() ? map.getSentinelsList() : liveSentinels;
+            var otherSentinels = Stream.concat(
+                            groupMembers.stream().flatMap(SentinelAddresses::of),
+                            candidates.stream()
+                                    .filter(node -> !node.getId().equals(slotMap.ownNodeId()))
                                     .flatMap(SentinelAddresses::ofEmbeddedSentinel))
                     .toList();
-            var leaving = map.getSentinelsList().stream()
-                    .filter(entry -> !present.contains(entry))
+            var replacedSentinels = map.getSentinelsList().stream()
+                    .filter(entry -> !liveSentinels.contains(entry))
                     .flatMap(SentinelAddresses::of)
                     .toList();
-            isJoiningGroup = tryStartThread(() -> joinGroup(others, leaving));
+            isJoiningRaftGroup = tryStartThread(() -> startSentinelAndJoinGroup(otherSentinels, replacedSentinels));
             scheduleCheck();
         }
     }
 
     private boolean tryStartThread(Runnable task) {
-        if (!threadPermits.tryAcquire()) {
+        if (!startStopThreadPermits.tryAcquire()) {
             return false;
         }
         Thread.ofVirtual().name("embedded sentinel").start(() -> {
             try {
                 task.run();
             } finally {
-                threadPermits.release();
+                startStopThreadPermits.release();
             }
         });
         return true;
@@ -398,7 +402,8 @@ public final class SentinelHosting implements AutoCloseable {
     /// may be on a busy machine. Otherwise more and more nodes would start one, and make the machine even busier.
     ///
     /// @param formerCandidateIds the ids of the nodes that had their turn in the last map
-    static List<NodeEntry> chooseCandidates(ClusterMap map, List<String> formerCandidateIds, int missingCount) {
+    static List<NodeEntry> chooseNodesToHostSentinels(
+            ClusterMap map, List<String> formerCandidateIds, int missingCount) {
         var nodes = map.getNodesList();
         return Stream.concat(
                         nodes.stream().filter(node -> formerCandidateIds.contains(node.getId())),
@@ -410,13 +415,14 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Stops the sentinel of this node. The group has replaced it and continues without it.
     private synchronized void stopReplacedSentinel() {
-        if (sentinel == null
+        if (runningSentinel == null
                 || isListedAsSentinel(fetchNewestMap(controlLink.slotMap().clusterMap()), controlLink.ownNode())) {
             return;
         }
         suspendSentinel();
         if (!isClosed) {
-            executor.execute(() -> isJoiningGroup = false); // a start does nothing while the former sentinel runs
+            mapChangeExecutor.execute(
+                    () -> isJoiningRaftGroup = false); // a start does nothing while the former sentinel runs
         }
         try {
             deleteRecursively(sentinelDirectory);
@@ -428,18 +434,18 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Stops a sentinel that the group has removed before any map listed it, so that this node can start a new one.
     private synchronized void stopSentinelIfRemoved() {
-        var running = sentinel;
-        if (running != null && running.wasRemovedFromGroup()) {
+        var running = runningSentinel;
+        if (running != null && running.wasRemovedFromRaftGroup()) {
             stopReplacedSentinel();
         }
     }
 
     /// Schedules another call of [#onMapChanged] until each failing node has been down for long enough.
-    private void trackFailingNodes(SlotMap slots) {
-        failingSinceNs.keySet().removeIf(id -> !isFailing(slots, id));
-        slots.clusterMap().getSentinelsList().forEach(entry -> trackIfFailing(slots, entry.getId()));
-        candidateNodeIds.forEach(id -> trackIfFailing(slots, id));
-        if (failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(DOWNTIME_BEFORE_REPLACEMENT_NS, id))) {
+    private void trackFailingNodes(SlotMap slotMap) {
+        failingSinceNsByNodeId.keySet().removeIf(id -> !isFailing(slotMap, id));
+        slotMap.clusterMap().getSentinelsList().forEach(entry -> trackIfFailing(slotMap, entry.getId()));
+        nodeIdsDueToHostSentinel.forEach(id -> trackIfFailing(slotMap, id));
+        if (failingSinceNsByNodeId.keySet().stream().anyMatch(id -> !isDownFor(DOWNTIME_BEFORE_REPLACEMENT_NS, id))) {
             scheduleCheck();
         }
     }
@@ -447,7 +453,7 @@ public final class SentinelHosting implements AutoCloseable {
     private void scheduleCheck() {
         if (!isCheckScheduled) {
             isCheckScheduled = true;
-            executor.schedule(this::runScheduledCheck, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+            mapChangeExecutor.schedule(this::runScheduledCheck, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -456,32 +462,35 @@ public final class SentinelHosting implements AutoCloseable {
         onMapChanged(controlLink.slotMap());
     }
 
-    private void trackIfFailing(SlotMap slots, String id) {
-        if (isFailing(slots, id)) {
-            failingSinceNs.putIfAbsent(id, clock.nowNs());
+    private void trackIfFailing(SlotMap slotMap, String nodeId) {
+        if (isFailing(slotMap, nodeId)) {
+            failingSinceNsByNodeId.putIfAbsent(nodeId, clock.nowNs());
         }
     }
 
-    private static boolean isFailing(SlotMap slots, String id) {
-        var node = slots.node(id);
+    private static boolean isFailing(SlotMap slotMap, String nodeId) {
+        var node = slotMap.node(nodeId);
         return node != null && node.getFailing();
     }
 
-    private boolean isDownFor(long durationNs, String id) {
-        var sinceNs = failingSinceNs.get(id);
+    private boolean isDownFor(long durationNs, String nodeId) {
+        var sinceNs = failingSinceNsByNodeId.get(nodeId);
         return sinceNs != null && clock.nowNs() - sinceNs >= durationNs;
     }
 
-    private void joinGroup(List<HostAndPort> others, List<HostAndPort> replacedSentinels) {
+    private void startSentinelAndJoinGroup(List<HostAndPort> otherSentinels, List<HostAndPort> replacedSentinels) {
         try {
-            startSentinel(others, replacedSentinels);
-            LOG.log(Level.INFO, "This node now runs one of the cluster''s sentinels, in addition to {0}", others);
+            startSentinel(otherSentinels, replacedSentinels);
+            LOG.log(
+                    Level.INFO,
+                    "This node now runs one of the cluster''s sentinels, in addition to {0}",
+                    otherSentinels);
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
                     "This node cannot run a sentinel, although the cluster needs one more: {0}",
                     e.getMessage());
-            executor.schedule(() -> isJoiningGroup = false, JOIN_RETRY_MS, TimeUnit.MILLISECONDS);
+            mapChangeExecutor.schedule(() -> isJoiningRaftGroup = false, JOIN_RETRY_DELAY_MS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
@@ -489,12 +498,12 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Whether no sentinel has to start or stop, as far as this node knows.
     boolean isGroupComplete() {
-        var slots = controlLink.slotMap();
-        var map = slots.clusterMap();
-        return startingThread == null
-                && (sentinel != null) == isListedAsSentinel(map, controlLink.ownNode())
+        var slotMap = controlLink.slotMap();
+        var map = slotMap.clusterMap();
+        return sentinelStartingThread == null
+                && (runningSentinel != null) == isListedAsSentinel(map, controlLink.ownNode())
                 && map.getSentinelsCount() >= EmbeddedSentinel.sentinelCountFor(map.getNodesCount())
-                && map.getSentinelsList().stream().allMatch(entry -> slots.node(entry.getId()) != null);
+                && map.getSentinelsList().stream().allMatch(entry -> slotMap.node(entry.getId()) != null);
     }
 
     /// Stops the sentinel, and keeps its log for [#restartSentinel(ClusterMap)].
@@ -503,32 +512,32 @@ public final class SentinelHosting implements AutoCloseable {
         controlLink.forgetEmbeddedSentinel();
     }
 
-    /// See [EmbeddedSentinel#transferLeadership()].
+    /// See [EmbeddedSentinel#transferRaftLeadership()].
     void transferLeadership() {
-        var running = sentinel;
+        var running = runningSentinel;
         if (running != null) {
-            running.transferLeadership();
+            running.transferRaftLeadership();
         }
     }
 
     @Override
     public void close() {
         isClosed = true;
-        var waiting = startingThread;
-        if (waiting != null) {
-            waiting.interrupt();
+        var starter = sentinelStartingThread;
+        if (starter != null) {
+            starter.interrupt();
         }
         closeSentinel();
     }
 
     private synchronized void closeSentinel() {
-        if (sentinel != null) {
+        if (runningSentinel != null) {
             try {
-                sentinel.close();
+                runningSentinel.close();
             } catch (IOException e) {
                 LOG.log(Level.WARNING, "The sentinel of this node could not be closed: {0}", e.getMessage());
             }
-            sentinel = null;
+            runningSentinel = null;
         }
     }
 }

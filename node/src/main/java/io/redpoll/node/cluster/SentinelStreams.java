@@ -69,10 +69,10 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// How much longer a stream may keep its event loop busy than idle. A change of a few bytes costs as much as the
     /// whole map, so the changes in a socket's buffer could take hours. A new stream begins with the newest map.
-    private static final long BUSY_MINUS_IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long UPDATE_PROCESSING_DEBT_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// An update counts for at most this long, because the process may have been paused meanwhile.
-    private static final long BUSY_NS_PER_UPDATE_MAX = BUSY_MINUS_IDLE_NS_MAX / 2;
+    private static final long DEBT_PER_UPDATE_NS_MAX = UPDATE_PROCESSING_DEBT_NS_MAX / 2;
 
     /// The node that the streams belong to.
     public interface Owner {
@@ -96,7 +96,7 @@ public final class SentinelStreams implements AutoCloseable {
         void onMapReceived(ClusterMap map);
     }
 
-    private final Owner owner;
+    private final Owner ownerNode;
     private final Function<HostAndPort, NettyChannelBuilder> newChannelBuilder;
     private final MonotonicClock clock;
     private final ScheduledExecutorService executor;
@@ -110,12 +110,12 @@ public final class SentinelStreams implements AutoCloseable {
     private int addressCycleCount;
 
     /// How many attempts have failed since the node has lost its last sentinel.
-    private int failedAttempts;
+    private int failedConnectCount;
 
     /// When too few streams were usable for the last time.
     private long lastStreamShortageAtNs;
 
-    private volatile @Nullable Future<?> nextCheck;
+    private volatile @Nullable Future<?> scheduledMaintenance;
     private volatile Throwable lastFailure =
             Status.UNAVAILABLE.withDescription("not connected yet").asRuntimeException();
     private volatile String authFailureReason = "";
@@ -123,11 +123,11 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// @param newChannelBuilder returns a new builder for a channel to an address
     public SentinelStreams(
-            Owner owner,
+            Owner ownerNode,
             Function<HostAndPort, NettyChannelBuilder> newChannelBuilder,
             MonotonicClock clock,
             ScheduledExecutorService executor) {
-        this.owner = owner;
+        this.ownerNode = ownerNode;
         this.newChannelBuilder = newChannelBuilder;
         this.clock = clock;
         this.executor = executor;
@@ -135,39 +135,39 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// Opens a stream if too few are usable, or closes spare ones. Repeats itself as long as sentinels are known.
     public void maintainStreams() {
-        var sentinels = owner.sentinelAddresses();
+        var sentinels = ownerNode.sentinelAddresses();
         if (isClosed || (sentinels.isEmpty() && streams.isEmpty())) {
             return;
         }
-        scheduleCheck(hasAnySentinelAnswered() ? CHECK_INTERVAL_MS : RECONNECT_DELAY_MS);
+        scheduleMaintenance(hasAnySentinelAnswered() ? CHECK_INTERVAL_MS : RECONNECT_DELAY_MS);
         // Counted first, so that a stream that answers in between is not missed.
-        long opening = streams.stream().filter(Stream::isOpening).count();
+        long openingStreamCount = streams.stream().filter(Stream::isOpening).count();
         var usable = usableStreams();
-        int needed = streamsNeeded();
-        if (usable.size() < needed) {
+        int neededStreamCount = streamsNeeded();
+        if (usable.size() < neededStreamCount) {
             lastStreamShortageAtNs = clock.nowNs();
-            if (usable.size() + opening < needed) {
-                nextAddress(sentinels).ifPresent(this::openStream);
+            if (usable.size() + openingStreamCount < neededStreamCount) {
+                advanceToNextAddress(sentinels).ifPresent(this::openStream);
             }
         } else {
             nextAddressIndex = 0;
             if (clock.nowNs() - lastStreamShortageAtNs > SPARE_STREAM_RETENTION_NS) {
-                var kept = usable.subList(0, needed);
-                streams.stream().filter(stream -> !kept.contains(stream)).forEach(Stream::closeGracefully);
+                var keptStreams = usable.subList(0, neededStreamCount);
+                streams.stream().filter(stream -> !keptStreams.contains(stream)).forEach(Stream::closeGracefully);
             }
         }
     }
 
     private int streamsNeeded() {
-        return owner.isInCluster() && owner.newestMap().getSentinelsCount() > 1 ? 2 : 1;
+        return ownerNode.isInCluster() && ownerNode.newestMap().getSentinelsCount() > 1 ? 2 : 1;
     }
 
     /// One usable stream for each sentinel, because two addresses may lead to the same one.
     private List<Stream> usableStreams() {
-        var ids = new HashSet<String>();
+        var seenSentinelIds = new HashSet<String>();
         var usable = new ArrayList<Stream>();
         for (var stream : streams) {
-            if (stream.isUsable() && ids.add(stream.sentinelId)) {
+            if (stream.isUsable() && seenSentinelIds.add(stream.sentinelId)) {
                 usable.add(stream);
             }
         }
@@ -179,12 +179,12 @@ public final class SentinelStreams implements AutoCloseable {
     }
 
     /// The next address without a stream, in round-robin order.
-    private Optional<HostAndPort> nextAddress(List<HostAndPort> sentinels) {
-        var open = streams.stream().map(stream -> stream.address).toList();
+    private Optional<HostAndPort> advanceToNextAddress(List<HostAndPort> sentinels) {
+        var openAddresses = streams.stream().map(stream -> stream.address).toList();
         var addresses = new ArrayList<>(sentinels);
-        Collections.rotate(addresses, owner.ownNode().getId().hashCode());
-        if (!hasAnySentinelAnswered() && !open.containsAll(sentinels)) {
-            addresses.addAll(owner.fallbackAddresses(addressCycleCount));
+        Collections.rotate(addresses, ownerNode.ownNode().getId().hashCode());
+        if (!hasAnySentinelAnswered() && !openAddresses.containsAll(sentinels)) {
+            addresses.addAll(ownerNode.fallbackAddresses(addressCycleCount));
         }
         for (int i = 0; i < addresses.size(); i++) {
             if (nextAddressIndex >= addresses.size()) {
@@ -192,7 +192,7 @@ public final class SentinelStreams implements AutoCloseable {
                 addressCycleCount++;
             }
             var address = addresses.get(nextAddressIndex++);
-            if (!open.contains(address)) {
+            if (!openAddresses.contains(address)) {
                 return Optional.of(address);
             }
         }
@@ -214,14 +214,14 @@ public final class SentinelStreams implements AutoCloseable {
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .build();
-        var map = owner.newestMap();
+        var map = ownerNode.newestMap();
         var stream = new Stream(address, channel, map);
         stream.mapBytes = ParsedSize.of(map);
         ControlGrpc.newStub(channel)
                 .withExecutor(Runnable::run) // a heartbeat wakes up only the event loop
                 .watch(stream)
                 .onNext(Announcement.newBuilder()
-                        .setNode(owner.ownNode())
+                        .setNode(ownerNode.ownNode())
                         .setMapVersion(map.getVersion())
                         .setMapChecksum(MapChanges.checksum(map))
                         .build());
@@ -235,19 +235,19 @@ public final class SentinelStreams implements AutoCloseable {
         return streams.stream().mapToLong(stream -> stream.mapBytes).sum();
     }
 
-    private void scheduleCheck(long delayMs) {
-        cancelCheck();
+    private void scheduleMaintenance(long delayMs) {
+        cancelScheduledMaintenance();
         try {
-            nextCheck = executor.schedule(this::maintainStreams, delayMs, TimeUnit.MILLISECONDS);
+            scheduledMaintenance = executor.schedule(this::maintainStreams, delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException ending) {
             // The node is shutting down.
         }
     }
 
-    private void cancelCheck() {
-        var planned = nextCheck;
-        if (planned != null) {
-            planned.cancel(false);
+    private void cancelScheduledMaintenance() {
+        var scheduled = scheduledMaintenance;
+        if (scheduled != null) {
+            scheduled.cancel(false);
         }
     }
 
@@ -259,33 +259,33 @@ public final class SentinelStreams implements AutoCloseable {
         }
     }
 
-    private void onMapReceived(Stream stream, ClusterMap map, boolean isFirst) {
+    private void onMapReceived(Stream stream, ClusterMap map, boolean isFirstUpdate) {
         if (!streams.contains(stream)) {
             return;
         }
-        failedAttempts = 0;
+        failedConnectCount = 0;
         authFailureReason = "";
-        owner.onMapReceived(map);
+        ownerNode.onMapReceived(map);
         sendMapIfSentinelHasNone(stream, map);
-        if (isFirst && stream.isUsable()) {
+        if (isFirstUpdate && stream.isUsable()) {
             maintainStreams();
         }
     }
 
     /// Sends this node's map to a sentinel that has none, so that sentinels recover after losing their disks.
     private void sendMapIfSentinelHasNone(Stream stream, ClusterMap sentinelMap) {
-        if (stream.hasSentOwnMap || sentinelMap.getNodesCount() > 0 || !owner.isInCluster()) {
+        if (stream.hasSentOwnMap || sentinelMap.getNodesCount() > 0 || !ownerNode.isInCluster()) {
             return;
         }
         stream.hasSentOwnMap = true;
-        var own = owner.newestMap();
+        var ownMap = ownerNode.newestMap();
         LOG.log(Level.FINE, "The sentinel at {0} has no cluster map yet; this node sends it version {1}", new Object[] {
-            stream.address, Long.toString(own.getVersion())
+            stream.address, Long.toString(ownMap.getVersion())
         });
-        stream.send(Announcement.newBuilder().setNode(owner.ownNode()).setMap(own));
+        stream.send(Announcement.newBuilder().setNode(ownerNode.ownNode()).setMap(ownMap));
     }
 
-    private void onFailure(Stream stream, Throwable error) {
+    private void onStreamFailed(Stream stream, Throwable error) {
         if (!streams.remove(stream)) {
             return;
         }
@@ -297,13 +297,13 @@ public final class SentinelStreams implements AutoCloseable {
         if (PeerErrors.isMisconfigured(error)) {
             authFailureReason = stream.address + ": " + PeerErrors.describe(error);
         }
-        var sentinels = owner.sentinelAddresses();
-        if (++failedAttempts == sentinels.size()) {
+        var sentinels = ownerNode.sentinelAddresses();
+        if (++failedConnectCount == sentinels.size()) {
             LOG.log(Level.WARNING, "No sentinel of {0} sends the cluster map: {1}", new Object[] {
                 sentinels, PeerErrors.describe(error)
             });
         }
-        scheduleCheck(RECONNECT_DELAY_MS);
+        scheduleMaintenance(RECONNECT_DELAY_MS);
     }
 
     /// Tells the sentinels how the node announces itself now.
@@ -325,11 +325,11 @@ public final class SentinelStreams implements AutoCloseable {
     /// heard last. Safe for any thread.
     @Nullable
     Channel channelForRequest() {
-        var all = List.copyOf(streams);
-        return all.stream()
+        var currentStreams = List.copyOf(streams);
+        return currentStreams.stream()
                 .filter(Stream::isUsable)
                 .findFirst()
-                .or(() -> all.stream()
+                .or(() -> currentStreams.stream()
                         .max(Comparator.<Stream, Boolean>comparing(stream -> stream.hasAnswered)
                                 .thenComparingLong(stream -> stream.lastUpdateAtNs)))
                 .map(stream -> stream.channel)
@@ -358,7 +358,7 @@ public final class SentinelStreams implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        cancelCheck();
+        cancelScheduledMaintenance();
         streams.forEach(stream -> stream.channel.shutdownNow());
     }
 
@@ -368,19 +368,19 @@ public final class SentinelStreams implements AutoCloseable {
         final ManagedChannel channel;
         boolean hasSentOwnMap;
         boolean isAnnouncementDue;
-        private @Nullable ClientCallStreamObserver<Announcement> call;
+        private @Nullable ClientCallStreamObserver<Announcement> announcementStream;
 
         /// The map to which the next change applies. Used only by the callbacks.
-        private ClusterMap map;
+        private ClusterMap lastReceivedMap;
 
-        /// See [#BUSY_MINUS_IDLE_NS_MAX]. Used only by the callbacks.
-        private long busyMinusIdleNs;
+        /// See [#UPDATE_PROCESSING_DEBT_NS_MAX]. Used only by the callbacks.
+        private long processingDebtNs;
 
         /// When the last update was done. Used only by the callbacks.
         private long updateHandledAtNs = clock.nowNs();
 
         /// The map that waits for the thread. A newer one replaces it.
-        private final AtomicReference<@Nullable ClusterMap> pendingMap = new AtomicReference<>();
+        private final AtomicReference<@Nullable ClusterMap> undeliveredMap = new AtomicReference<>();
 
         /// The time of the last update, or of the start.
         volatile long lastUpdateAtNs = clock.nowNs();
@@ -388,16 +388,16 @@ public final class SentinelStreams implements AutoCloseable {
         volatile String sentinelId = "";
         volatile boolean hasAnswered;
         volatile long mapBytes;
-        private volatile boolean hasLeader;
+        private volatile boolean sentinelHasLeader;
 
-        Stream(HostAndPort address, ManagedChannel channel, ClusterMap map) {
+        Stream(HostAndPort address, ManagedChannel channel, ClusterMap lastReceivedMap) {
             this.address = address;
             this.channel = channel;
-            this.map = map;
+            this.lastReceivedMap = lastReceivedMap;
         }
 
         boolean isUsable() {
-            return hasLeader && clock.nowNs() - lastUpdateAtNs < HEARTBEAT_TIMEOUT_NS;
+            return sentinelHasLeader && clock.nowNs() - lastUpdateAtNs < HEARTBEAT_TIMEOUT_NS;
         }
 
         boolean isOpening() {
@@ -406,77 +406,78 @@ public final class SentinelStreams implements AutoCloseable {
 
         /// Waits while the sentinel does not read, and then sends only the newest announcement.
         void announceIfDue() {
-            if (isAnnouncementDue && call != null && call.isReady()) {
+            if (isAnnouncementDue && announcementStream != null && announcementStream.isReady()) {
                 isAnnouncementDue = false;
-                send(Announcement.newBuilder().setNode(owner.ownNode()));
+                send(Announcement.newBuilder().setNode(ownerNode.ownNode()));
             }
         }
 
         void send(Announcement.Builder announcement) {
-            if (call != null && streams.contains(this)) {
-                call.onNext(announcement.build());
+            if (announcementStream != null && streams.contains(this)) {
+                announcementStream.onNext(announcement.build());
             }
         }
 
         /// Closes the stream, and the channel as soon as its requests have their replies.
         void closeGracefully() {
             streams.remove(this);
-            if (call != null) {
-                call.cancel("no longer needed", null);
+            if (announcementStream != null) {
+                announcementStream.cancel("no longer needed", null);
             }
             channel.shutdown();
         }
 
         @Override
-        public void beforeStart(ClientCallStreamObserver<Announcement> beginning) {
-            call = beginning;
-            beginning.setOnReadyHandler(() -> runOnExecutor(this::announceIfDue));
+        public void beforeStart(ClientCallStreamObserver<Announcement> requestStream) {
+            announcementStream = requestStream;
+            requestStream.setOnReadyHandler(() -> runOnExecutor(this::announceIfDue));
         }
 
         /// If a change does not fit, gRPC ends the stream with that exception.
         @Override
         public void onNext(MapUpdate update) {
-            boolean isFirst = !hasAnswered;
+            boolean isFirstUpdate = !hasAnswered;
             long beganNs = clock.nowNs();
-            busyMinusIdleNs = Math.max(0, busyMinusIdleNs - (beganNs - updateHandledAtNs));
-            if (busyMinusIdleNs > BUSY_MINUS_IDLE_NS_MAX) {
+            processingDebtNs = Math.max(0, processingDebtNs - (beganNs - updateHandledAtNs));
+            if (processingDebtNs > UPDATE_PROCESSING_DEBT_NS_MAX) {
                 throw new IllegalStateException("the sentinel sends changes faster than this node can apply them");
             }
             if (update.hasMap()) {
-                map = update.getMap();
+                lastReceivedMap = update.getMap();
             } else if (update.hasChange()) {
-                map = MapChanges.apply(map, update.getChange());
+                lastReceivedMap = MapChanges.apply(lastReceivedMap, update.getChange());
             }
-            if (isFirst) {
+            if (isFirstUpdate) {
                 sentinelId = Ids.isValid(update.getSentinelId()) ? update.getSentinelId() : "";
             }
             lastUpdateAtNs = beganNs;
-            hasLeader = update.getHasLeader();
+            sentinelHasLeader = update.getHasLeader();
             hasAnswered = true;
-            boolean isNew = isFirst || update.hasMap() || update.hasChange();
-            if (isNew) {
+            boolean hasNewMap = isFirstUpdate || update.hasMap() || update.hasChange();
+            if (hasNewMap) {
                 validateAndMeasureMap();
             }
             updateHandledAtNs = clock.nowNs();
-            busyMinusIdleNs += Math.min(BUSY_NS_PER_UPDATE_MAX, updateHandledAtNs - beganNs);
-            if (isNew && pendingMap.getAndSet(map) == null) {
-                runOnExecutor(() -> onMapReceived(this, Objects.requireNonNull(pendingMap.getAndSet(null)), isFirst));
+            processingDebtNs += Math.min(DEBT_PER_UPDATE_NS_MAX, updateHandledAtNs - beganNs);
+            if (hasNewMap && undeliveredMap.getAndSet(lastReceivedMap) == null) {
+                runOnExecutor(() ->
+                        onMapReceived(this, Objects.requireNonNull(undeliveredMap.getAndSet(null)), isFirstUpdate));
             }
         }
 
         private void validateAndMeasureMap() {
-            mapBytes = MapCheck.validateAndEstimateHeapBytes(map);
+            mapBytes = MapCheck.validateAndEstimateHeapBytes(lastReceivedMap);
             if (totalMapBytes() - mapBytes > TOTAL_MAP_BYTES_MAX) {
                 mapBytes = 0;
-                map = ClusterMap.getDefaultInstance();
+                lastReceivedMap = ClusterMap.getDefaultInstance();
                 throw new IllegalStateException("the heap of this node has no room for another copy of the map");
             }
         }
 
         @Override
         public void onError(Throwable error) {
-            hasLeader = false;
-            runOnExecutor(() -> onFailure(this, error));
+            sentinelHasLeader = false;
+            runOnExecutor(() -> onStreamFailed(this, error));
         }
 
         @Override

@@ -82,12 +82,12 @@ public final class ServingState {
     private List<SlotRange> frozenSlots = List.of();
     private volatile Endpoint preferredEndpoint = Endpoint.IP;
     private volatile ClusterDownConfig clusterDownConfig = ClusterDownConfig.DEFAULT;
-    private final Departures departures = new Departures();
+    private final Departures recentDepartures = new Departures();
     private volatile String masterAddress = "";
-    private volatile long migrationConfirmedAtNs = System.nanoTime() - Departures.MAP_PROPAGATION_NS_MAX;
+    private volatile long lastImportConfirmedAtNs = System.nanoTime() - Departures.MAP_PROPAGATION_NS_MAX;
 
     /// For each slot, the last move in which this node found the slot empty.
-    private final Map<Integer, SlotMove> drainedMoveBySlot = new ConcurrentHashMap<>();
+    private final Map<Integer, SlotMove> emptiedMoveBySlot = new ConcurrentHashMap<>();
 
     /// @param ownNodeId this node's id
     public ServingState(boolean isClusterEnabled, String ownNodeId) {
@@ -109,19 +109,19 @@ public final class ServingState {
 
     /// Sets restriction bits. Commands that passed the check earlier may still be running: lock and unlock every slot
     /// to wait for them.
-    public void addRestrictions(int bits) {
-        RESTRICTIONS_HANDLE.getAndBitwiseOr(this, bits);
+    public void addRestrictions(int restrictionBits) {
+        RESTRICTIONS_HANDLE.getAndBitwiseOr(this, restrictionBits);
     }
 
-    public void liftRestrictions(int bits) {
-        int lifted = (int) RESTRICTIONS_HANDLE.getAndBitwiseAnd(this, ~bits) & bits;
-        if (lifted != 0) {
-            restrictionsLiftedListener.accept(lifted);
+    public void liftRestrictions(int restrictionBits) {
+        int liftedBits = (int) RESTRICTIONS_HANDLE.getAndBitwiseAnd(this, ~restrictionBits) & restrictionBits;
+        if (liftedBits != 0) {
+            restrictionsLiftedListener.accept(liftedBits);
         }
     }
 
     /// Sets the listener that receives the restriction bits that were cleared. It runs on the thread that cleared them.
-    public void onRestrictionsLifted(IntConsumer listener) {
+    public void setRestrictionsLiftedListener(IntConsumer listener) {
         restrictionsLiftedListener = listener;
     }
 
@@ -130,8 +130,8 @@ public final class ServingState {
         return masterGeneration;
     }
 
-    public void setMasterGeneration(long number) {
-        masterGeneration = number;
+    public void setMasterGeneration(long generation) {
+        masterGeneration = generation;
     }
 
     public boolean isClusterEnabled() {
@@ -143,19 +143,19 @@ public final class ServingState {
     }
 
     /// Replaces the map by a newer one. Frozen slots stay frozen.
-    public synchronized void setSlotMap(SlotMap newSlots) {
-        departures.recordDepartures(slotMap, newSlots);
-        if (!drainedMoveBySlot.isEmpty()) {
-            drainedMoveBySlot
+    public synchronized void setSlotMap(SlotMap newSlotMap) {
+        recentDepartures.recordDepartures(slotMap, newSlotMap);
+        if (!emptiedMoveBySlot.isEmpty()) {
+            emptiedMoveBySlot
                     .values()
-                    .retainAll(new HashSet<>(newSlots.clusterMap().getMovesList()));
+                    .retainAll(new HashSet<>(newSlotMap.clusterMap().getMovesList()));
         }
-        slotMap = new SlotMap(newSlots.clusterMap(), newSlots.ownNodeId(), frozenSlots, slotMap);
+        slotMap = new SlotMap(newSlotMap.clusterMap(), newSlotMap.ownNodeId(), frozenSlots, slotMap);
         updateCoverageRestriction();
     }
 
-    public synchronized void configure(ClusterDownConfig next) {
-        clusterDownConfig = next;
+    public synchronized void setClusterDownConfig(ClusterDownConfig newConfig) {
+        clusterDownConfig = newConfig;
         updateCoverageRestriction();
     }
 
@@ -181,34 +181,34 @@ public final class ServingState {
 
     /// Whether another shard has taken the slot over from this one so recently that its nodes may not know it yet.
     public boolean hasSlotRecentlyLeft(int slot) {
-        return departures.hasSlotRecentlyLeft(slot);
+        return recentDepartures.hasSlotRecentlyLeft(slot);
     }
 
     /// Notes that this node has confirmed the keys of an atomic migration, so that it may own their slots soon.
-    public void recordConfirmedMigration() {
-        migrationConfirmedAtNs = System.nanoTime();
+    public void recordConfirmedSlotImport() {
+        lastImportConfirmedAtNs = System.nanoTime();
     }
 
     /// Whether commands on the slots of an atomic migration should wait for the next cluster map instead of being
     /// redirected. The source may get that map first, and send its clients here.
     public boolean isAwaitingMigratedSlots() {
-        return System.nanoTime() - migrationConfirmedAtNs < Departures.MAP_PROPAGATION_NS_MAX;
+        return System.nanoTime() - lastImportConfirmedAtNs < Departures.MAP_PROPAGATION_NS_MAX;
     }
 
     /// Notes that a moving slot has no keys left, so that its owner may change at any moment. The slot's lock is held.
     void markMovingSlotEmpty(SlotMove move) {
-        drainedMoveBySlot.put(move.getSlot(), move);
+        emptiedMoveBySlot.put(move.getSlot(), move);
     }
 
     /// Whether a slot is moving away and was found empty, so that it must get no new key. The slot's lock is held.
     public boolean isMovingSlotEmpty(int slot) {
-        var move = slotMap.moveOfSlot(slot);
-        return move != null && move.equals(drainedMoveBySlot.get(slot));
+        var move = slotMap.ongoingMoveOfSlot(slot);
+        return move != null && move.equals(emptiedMoveBySlot.get(slot));
     }
 
     /// Whether a node was taken out of the cluster within the last minute.
     boolean hasNodeRecentlyLeft(String nodeId) {
-        return departures.hasNodeRecentlyLeft(nodeId);
+        return recentDepartures.hasNodeRecentlyLeft(nodeId);
     }
 
     /// Sets how replies name a node: `cluster-preferred-endpoint-type`.
@@ -233,8 +233,8 @@ public final class ServingState {
 
     /// The address in a redirect: the node's endpoint, and its TLS port if the client uses TLS.
     public String redirectAddress(NodeEntry node, Session client) {
-        var shown = SlotMap.entryShownTo(client, node);
-        return endpointOf(shown) + ":" + SlotMap.port(shown, client);
+        var entryForClient = SlotMap.entryShownTo(client, node);
+        return endpointOf(entryForClient) + ":" + SlotMap.portForClient(entryForClient, client);
     }
 
     /// Host and port of the master that this node follows; empty if it follows none.

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 public final class SlotCommands implements Family {
     private static final int DEFAULT_DATABASE = 0;
 
-    private final ServingState state;
-    private final SlotOwnership ownership;
+    private final ServingState servingState;
+    private final SlotOwnership slotOwnership;
     private final Keyspace keyspace;
     private final Counters counters;
     private final BooleanSupplier isSlotStatsEnabled;
@@ -40,13 +40,13 @@ public final class SlotCommands implements Family {
     /// @param isSlotStatsEnabled whether CLUSTER SLOT-STATS shows the cost of commands, which is measured only if
     ///     it is shown
     public SlotCommands(
-            ServingState state,
-            SlotOwnership ownership,
+            ServingState servingState,
+            SlotOwnership slotOwnership,
             Keyspace keyspace,
             Counters counters,
             BooleanSupplier isSlotStatsEnabled) {
-        this.state = state;
-        this.ownership = ownership;
+        this.servingState = servingState;
+        this.slotOwnership = slotOwnership;
         this.keyspace = keyspace;
         this.counters = counters;
         this.isSlotStatsEnabled = isSlotStatsEnabled;
@@ -72,39 +72,39 @@ public final class SlotCommands implements Family {
     /// MIGRATING on the source and IMPORTING on the target mean the same: either begins the move. NODE ends the
     /// move if the owner has no key left in the slot, no matter which node receives the command.
     void setslot(Call call) {
-        var slots = requireSlotMap();
+        var slotMap = requireSlotMap();
         int slot = Call.parseSlot(call.at(2));
-        if (!slots.isMaster()) {
+        if (!slotMap.isMaster()) {
             throw CommandException.error("You can use SETSLOT only with masters.");
         }
-        var self = slots.ownNodeId();
+        var ownNodeId = slotMap.ownNodeId();
         if (call.at(3).is("STABLE")) {
-            requireNoMoreArguments(call, 4);
-            proposeAndReply(call, () -> ownership.cancelMove(slot));
+            requireOnlyOptionalTimeout(call, 4);
+            proposeAndReply(call, () -> slotOwnership.cancelMove(slot));
             return;
         }
         if (call.count() < 5) {
             throw invalidSetslotError();
         }
-        requireNoMoreArguments(call, 5);
-        var node = call.at(4).toString();
+        requireOnlyOptionalTimeout(call, 5);
+        var otherNodeId = call.at(4).toString();
         if (call.at(3).is("MIGRATING")) {
-            if (!slots.belongsToOwnShard(slot)) {
+            if (!slotMap.belongsToOwnShard(slot)) {
                 throw CommandException.error("I'm not the owner of hash slot " + slot);
             }
-            requireOtherMaster(slots, node);
-            proposeAndReply(call, () -> ownership.beginMove(slot, self, node));
+            requireOtherMaster(slotMap, otherNodeId);
+            proposeAndReply(call, () -> slotOwnership.beginMove(slot, ownNodeId, otherNodeId));
         } else if (call.at(3).is("IMPORTING")) {
-            if (slots.belongsToOwnShard(slot)) {
+            if (slotMap.belongsToOwnShard(slot)) {
                 throw CommandException.error("I'm already the owner of hash slot " + slot);
             }
-            requireOtherMaster(slots, node);
-            proposeAndReply(call, () -> ownership.beginMove(slot, node, self));
+            requireOtherMaster(slotMap, otherNodeId);
+            proposeAndReply(call, () -> slotOwnership.beginMove(slot, otherNodeId, ownNodeId));
         } else if (call.at(3).is("NODE")) {
-            if (slots.node(node) == null) {
-                throw CommandException.error("Unknown node " + node);
+            if (slotMap.node(otherNodeId) == null) {
+                throw CommandException.error("Unknown node " + otherNodeId);
             }
-            proposeAndReply(call, () -> ownership.transferSlot(slot, node));
+            proposeAndReply(call, () -> slotOwnership.transferSlot(slot, otherNodeId));
         } else {
             throw invalidSetslotError();
         }
@@ -118,8 +118,8 @@ public final class SlotCommands implements Family {
 
     /// Replies with `STILL` and the epoch of this node's shard, as Redis does if it has nothing to change.
     void bumpepoch(Call call) {
-        var own = requireSlotMap().shardOfNode(requireSlotMap().ownNodeId());
-        call.reply().simple("STILL " + (own == null ? 0 : own.getEpoch()));
+        var ownShard = requireSlotMap().shardOfNode(requireSlotMap().ownNodeId());
+        call.reply().simple("STILL " + (ownShard == null ? 0 : ownShard.getEpoch()));
     }
 
     final Command clusterSlotStats = runs(
@@ -135,8 +135,8 @@ public final class SlotCommands implements Family {
     /// Replies with an array of slots, each with a map of figures: `key-count`, and what the commands cost if
     /// `cluster-slot-stats-enabled` is on.
     void slotStats(Call call) {
-        var slots = requireSlotMap();
-        var figures = availableMetrics();
+        var slotMap = requireSlotMap();
+        var metrics = availableMetrics();
         if (call.at(2).is("SLOTSRANGE") && call.count() == 5) {
             int first = Call.parseSlot(call.at(3));
             int last = Call.parseSlot(call.at(4));
@@ -145,16 +145,16 @@ public final class SlotCommands implements Family {
             }
             replyWithStats(
                     call,
-                    figures,
+                    metrics,
                     IntStream.rangeClosed(first, last)
-                            .filter(slots::belongsToOwnShard)
+                            .filter(slotMap::belongsToOwnShard)
                             .toArray());
         } else if (call.at(2).is("ORDERBY")) {
-            var by = figures.stream()
+            var sortMetric = metrics.stream()
                     .filter(figure -> call.at(3).is(figure.name))
                     .findFirst()
                     .orElseThrow(() -> CommandException.error("Unrecognized sort metric for ORDERBY."));
-            replyWithStats(call, figures, slotsOrderedBy(call, by, slots));
+            replyWithStats(call, metrics, slotsOrderedBy(call, sortMetric, slotMap));
         } else {
             throw CommandException.error(
                     "unknown subcommand or wrong number of arguments for 'slot-stats'. Try CLUSTER HELP.");
@@ -165,19 +165,19 @@ public final class SlotCommands implements Family {
     private record Figure(String name, IntToLongFunction valueOfSlot) {}
 
     private List<Figure> availableMetrics() {
-        var keys = new Figure("key-count", slot -> keyspace.keyCount(DEFAULT_DATABASE, slot));
+        var keyCountMetric = new Figure("key-count", slot -> keyspace.keyCount(DEFAULT_DATABASE, slot));
         if (!isSlotStatsEnabled.getAsBoolean()) {
-            return List.of(keys);
+            return List.of(keyCountMetric);
         }
-        var cost = counters.sumSlotCounters();
+        var slotCounters = counters.sumSlotCounters();
         return List.of(
-                keys,
-                new Figure("cpu-usec", cost::durationUs),
-                new Figure("network-bytes-in", cost::bytesIn),
-                new Figure("network-bytes-out", cost::bytesOut));
+                keyCountMetric,
+                new Figure("cpu-usec", slotCounters::durationUs),
+                new Figure("network-bytes-in", slotCounters::bytesIn),
+                new Figure("network-bytes-out", slotCounters::bytesOut));
     }
 
-    private static int[] slotsOrderedBy(Call call, Figure metric, SlotMap slots) {
+    private static int[] slotsOrderedBy(Call call, Figure metric, SlotMap slotMap) {
         long limit = HashSlot.COUNT;
         boolean hasLimit = false;
         boolean hasDirection = false;
@@ -204,12 +204,12 @@ public final class SlotCommands implements Family {
         }
         int sign = isAscending ? 1 : -1;
         // A sort fails if other threads change its values.
-        var values =
+        var metricBySlot =
                 IntStream.range(0, HashSlot.COUNT).mapToLong(metric.valueOfSlot).toArray();
         return IntStream.range(0, HashSlot.COUNT)
-                .filter(slots::belongsToOwnShard)
+                .filter(slotMap::belongsToOwnShard)
                 .boxed()
-                .sorted(Comparator.comparingLong((Integer slot) -> sign * values[slot])
+                .sorted(Comparator.comparingLong((Integer slot) -> sign * metricBySlot[slot])
                         .thenComparing(Comparator.naturalOrder()))
                 .limit(limit)
                 .mapToInt(Integer::intValue)
@@ -223,27 +223,28 @@ public final class SlotCommands implements Family {
             reply.array(2);
             reply.integer(slot);
             reply.map(metrics.size());
-            for (var figure : metrics) {
-                reply.bulk(figure.name);
-                reply.integer(figure.valueOfSlot.applyAsLong(slot));
+            for (var metric : metrics) {
+                reply.bulk(metric.name);
+                reply.integer(metric.valueOfSlot.applyAsLong(slot));
             }
         }
     }
 
     private SlotMap requireSlotMap() {
-        if (!state.isClusterEnabled()) {
+        if (!servingState.isClusterEnabled()) {
             throw CLUSTER_DISABLED;
         }
-        return state.slotMap();
+        return servingState.slotMap();
     }
 
-    /// Checks that no argument follows from `at` on, except for the TIMEOUT option, which is ignored. In Valkey it
-    /// limits the wait for replicas; here replicas get the map in any case.
-    private static void requireNoMoreArguments(Call call, int at) {
-        boolean hasTimeout = call.count() == at + 2 && call.at(at).is("TIMEOUT");
+    /// Checks that no argument follows from `nextArgumentIndex` on, except for the TIMEOUT option, which is
+    /// ignored. In Valkey it limits the wait for replicas; here replicas get the map in any case.
+    private static void requireOnlyOptionalTimeout(Call call, int nextArgumentIndex) {
+        boolean hasTimeout = call.count() == nextArgumentIndex + 2
+                && call.at(nextArgumentIndex).is("TIMEOUT");
         if (hasTimeout) {
-            long ignored = call.longAt(at + 1);
-        } else if (call.count() != at) {
+            long ignoredTimeoutMs = call.longAt(nextArgumentIndex + 1);
+        } else if (call.count() != nextArgumentIndex) {
             throw invalidSetslotError();
         }
     }
@@ -252,15 +253,15 @@ public final class SlotCommands implements Family {
         return CommandException.error("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
     }
 
-    private static void requireOtherMaster(SlotMap slots, String nodeId) {
-        if (slots.node(nodeId) == null) {
+    private static void requireOtherMaster(SlotMap slotMap, String nodeId) {
+        if (slotMap.node(nodeId) == null) {
             throw CommandException.error("I don't know about node " + nodeId);
         }
-        var shard = slots.shardOfNode(nodeId);
+        var shard = slotMap.shardOfNode(nodeId);
         if (shard == null || !shard.getMaster().equals(nodeId)) {
             throw CommandException.error("Target node is not a master");
         }
-        if (nodeId.equals(slots.ownNodeId())) {
+        if (nodeId.equals(slotMap.ownNodeId())) {
             throw CommandException.error("Target node is myself");
         }
     }

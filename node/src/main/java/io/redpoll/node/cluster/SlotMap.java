@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class SlotMap {
     private static final SlotState[] STATE_BY_ORDINAL = SlotState.values();
 
-    /// An entry of [#slotStates] is the ordinal of a [SlotState], plus this bit if the slot is frozen.
+    /// An entry of [#stateAndFrozenBitBySlot] is the ordinal of a [SlotState], plus this bit if the slot is
+    /// frozen.
     private static final byte FROZEN_BIT = 1 << 6;
 
     private static final byte OWNED_AND_NOT_FROZEN = (byte) SlotState.OWNED.ordinal();
@@ -30,11 +31,11 @@ public final class SlotMap {
     private final long instanceId = INSTANCE_COUNTER.incrementAndGet();
     private final ClusterMap clusterMap;
     private final String ownNodeId;
-    private final Map<String, NodeEntry> nodeOfId = new HashMap<>();
-    private final Map<String, ShardEntry> shardOfId = new HashMap<>();
+    private final Map<String, NodeEntry> nodeById = new HashMap<>();
+    private final Map<String, ShardEntry> shardById = new HashMap<>();
     private final Map<String, ShardEntry> shardOfNode = new HashMap<>();
     private final @Nullable ShardEntry[] shardOfSlot = new ShardEntry[HashSlot.COUNT];
-    private final byte[] slotStates = new byte[HashSlot.COUNT];
+    private final byte[] stateAndFrozenBitBySlot = new byte[HashSlot.COUNT];
     private final List<SlotRange> movedAwaySlots;
     private final boolean isMaster;
     private final boolean isReplica;
@@ -58,43 +59,44 @@ public final class SlotMap {
         this.clusterMap = map;
         this.ownNodeId = ownNodeId;
         for (var node : map.getNodesList()) {
-            nodeOfId.put(node.getId(), node);
+            nodeById.put(node.getId(), node);
         }
-        int count = 0;
+        int slotCount = 0;
         for (var shard : map.getShardsList()) {
-            shardOfId.putIfAbsent(shard.getId(), shard);
+            shardById.putIfAbsent(shard.getId(), shard);
             shardOfNode.put(shard.getMaster(), shard);
             shard.getReplicasList().forEach(replica -> shardOfNode.put(replica, shard));
             for (var range : shard.getSlotsList()) {
                 Arrays.fill(shardOfSlot, range.getFirst(), range.getLast() + 1, shard);
-                count += range.getLast() + 1 - range.getFirst();
+                slotCount += range.getLast() + 1 - range.getFirst();
             }
         }
-        assignedSlotCount = count;
-        var own = shardOfNode.get(ownNodeId);
-        isMaster = own != null && own.getMaster().equals(ownNodeId);
-        isReplica = own != null && !isMaster;
-        movedAwaySlots = own != null ? own.getMovedAwayList() : previous != null ? previous.movedAwaySlots : List.of();
-        Arrays.fill(slotStates, (byte) SlotState.FOREIGN.ordinal());
+        assignedSlotCount = slotCount;
+        var ownShard = shardOfNode.get(ownNodeId);
+        isMaster = ownShard != null && ownShard.getMaster().equals(ownNodeId);
+        isReplica = ownShard != null && !isMaster;
+        movedAwaySlots =
+                ownShard != null ? ownShard.getMovedAwayList() : previous != null ? previous.movedAwaySlots : List.of();
+        Arrays.fill(stateAndFrozenBitBySlot, (byte) SlotState.FOREIGN.ordinal());
         setStates(movedAwaySlots, SlotState.MOVED_AWAY);
-        if (own != null) {
-            setStatesOfOwnShard(own);
+        if (ownShard != null) {
+            setStatesOfOwnShard(ownShard);
         }
-        slotsOf(frozenSlots).forEach(slot -> slotStates[slot] |= FROZEN_BIT);
+        slotsOf(frozenSlots).forEach(slot -> stateAndFrozenBitBySlot[slot] |= FROZEN_BIT);
     }
 
     /// The sentinels never give a slot two of these states, except that a migrating slot is also owned.
-    private void setStatesOfOwnShard(ShardEntry own) {
-        setStates(own.getSlotsList(), SlotState.OWNED);
+    private void setStatesOfOwnShard(ShardEntry ownShard) {
+        setStates(ownShard.getSlotsList(), SlotState.OWNED);
         for (var move : clusterMap.getMovesList()) {
-            if (move.getSource().equals(own.getId())) {
+            if (move.getSource().equals(ownShard.getId())) {
                 setState(move.getSlot(), SlotState.MIGRATING);
-            } else if (move.getTarget().equals(own.getId())) {
+            } else if (move.getTarget().equals(ownShard.getId())) {
                 setState(move.getSlot(), SlotState.IMPORTING);
             }
         }
         for (var transfer : clusterMap.getTransfersList()) {
-            if (transfer.getTarget().equals(own.getId())) {
+            if (transfer.getTarget().equals(ownShard.getId())) {
                 setStates(transfer.getSlotsList(), SlotState.IMPORTING_ATOMICALLY);
             }
         }
@@ -105,7 +107,7 @@ public final class SlotMap {
     }
 
     private void setState(int slot, SlotState state) {
-        slotStates[slot] = (byte) state.ordinal();
+        stateAndFrozenBitBySlot[slot] = (byte) state.ordinal();
     }
 
     private static IntStream slotsOf(List<SlotRange> ranges) {
@@ -119,24 +121,24 @@ public final class SlotMap {
 
     /// A node's entry as shown to a client: with the address at which this client reaches the node.
     static NodeEntry entryShownTo(Session client, NodeEntry node) {
-        var address = node.getClientAddress();
-        boolean differs = node.hasClientAddress()
-                && (!address.getOnlyExternal() || client.connection().isExternal());
-        if (!differs) {
+        var clientAddress = node.getClientAddress();
+        boolean usesClientAddress = node.hasClientAddress()
+                && (!clientAddress.getOnlyExternal() || client.connection().isExternal());
+        if (!usesClientAddress) {
             return node;
         }
-        var shown = node.toBuilder().setPort(address.getPort()).setTlsPort(address.getTlsPort());
-        if (!address.getHost().isEmpty()) {
-            shown.setHost(address.getHost());
-            if (address.getOnlyExternal() && !node.getHostname().isEmpty()) {
-                shown.setHostname(address.getHost());
+        var entryForClient = node.toBuilder().setPort(clientAddress.getPort()).setTlsPort(clientAddress.getTlsPort());
+        if (!clientAddress.getHost().isEmpty()) {
+            entryForClient.setHost(clientAddress.getHost());
+            if (clientAddress.getOnlyExternal() && !node.getHostname().isEmpty()) {
+                entryForClient.setHostname(clientAddress.getHost());
             }
         }
-        return shown.build();
+        return entryForClient.build();
     }
 
     /// The port of a node for a client: the TLS port if the client uses TLS and the node has such a port.
-    public static int port(NodeEntry node, Session client) {
+    public static int portForClient(NodeEntry node, Session client) {
         return client.connection().isEncrypted() && node.getTlsPort() != 0 ? node.getTlsPort() : node.getPort();
     }
 
@@ -145,10 +147,10 @@ public final class SlotMap {
     }
 
     /// Whether the sentinels run inside of nodes, some of which may have left the cluster; false if none are known.
-    boolean hasSentinelsInNodes() {
+    boolean hasOnlyEmbeddedSentinels() {
         return clusterMap.getSentinelsCount() > 0
                 && clusterMap.getSentinelsList().stream()
-                        .allMatch(entry -> entry.getInNode() || nodeOfId.containsKey(entry.getId()));
+                        .allMatch(entry -> entry.getInNode() || nodeById.containsKey(entry.getId()));
     }
 
     public long version() {
@@ -170,7 +172,7 @@ public final class SlotMap {
     }
 
     public SlotState stateOf(int slot) {
-        return STATE_BY_ORDINAL[slotStates[slot] & ~FROZEN_BIT];
+        return STATE_BY_ORDINAL[stateAndFrozenBitBySlot[slot] & ~FROZEN_BIT];
     }
 
     /// Whether the slot belongs to this node's shard.
@@ -180,7 +182,7 @@ public final class SlotMap {
 
     /// Whether commands on the slot are held back, for the last step of an atomic migration.
     public boolean isFrozen(int slot) {
-        return (slotStates[slot] & FROZEN_BIT) != 0;
+        return (stateAndFrozenBitBySlot[slot] & FROZEN_BIT) != 0;
     }
 
     /// Whether the slot belongs to this node's shard, and is not frozen.
@@ -190,7 +192,7 @@ public final class SlotMap {
 
     /// Whether the slot is [SlotState#OWNED] and not frozen. This is the usual case, and takes a single read.
     public boolean isOwnedAndNotFrozen(int slot) {
-        return slotStates[slot] == OWNED_AND_NOT_FROZEN;
+        return stateAndFrozenBitBySlot[slot] == OWNED_AND_NOT_FROZEN;
     }
 
     /// The slots that are [SlotState#MOVED_AWAY].
@@ -199,15 +201,15 @@ public final class SlotMap {
     }
 
     /// The source and the target of a slot that is moving; null if it is not moving.
-    public @Nullable SlotMove moveOfSlot(int slot) {
+    public @Nullable SlotMove ongoingMoveOfSlot(int slot) {
         return clusterMap.getMovesList().stream()
                 .filter(move -> move.getSlot() == slot)
                 .findFirst()
                 .orElse(null);
     }
 
-    public @Nullable ShardEntry shard(String id) {
-        return shardOfId.get(id);
+    public @Nullable ShardEntry shard(String shardId) {
+        return shardById.get(shardId);
     }
 
     /// How many slots are served by some shard.
@@ -219,22 +221,22 @@ public final class SlotMap {
         return shardOfSlot[slot];
     }
 
-    public @Nullable ShardEntry shardOfNode(String id) {
-        return shardOfNode.get(id);
+    public @Nullable ShardEntry shardOfNode(String nodeId) {
+        return shardOfNode.get(nodeId);
     }
 
-    public @Nullable NodeEntry node(String id) {
-        return nodeOfId.get(id);
+    public @Nullable NodeEntry node(String nodeId) {
+        return nodeById.get(nodeId);
     }
 
     /// The IDs of the replicas of this node's shard.
     public List<String> ownReplicaIds() {
-        var own = shardOfNode.get(ownNodeId);
-        return own == null ? List.of() : own.getReplicasList();
+        var ownShard = shardOfNode.get(ownNodeId);
+        return ownShard == null ? List.of() : ownShard.getReplicasList();
     }
 
     public @Nullable NodeEntry masterOf(ShardEntry shard) {
-        return nodeOfId.get(shard.getMaster());
+        return nodeById.get(shard.getMaster());
     }
 
     public List<NodeEntry> nodes() {

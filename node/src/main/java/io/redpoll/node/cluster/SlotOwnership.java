@@ -35,9 +35,9 @@ public final class SlotOwnership {
     /// A script may lock a slot for ever.
     private static final long LOCK_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final ControlLink controlLink;
-    private final TemporaryChannels channels;
+    private final TemporaryChannels temporaryChannels;
     private final ReturningSlotGuard returningSlotGuard;
     private final Keyspace keyspace;
     private final IntPredicate hasKeysInTransit;
@@ -45,16 +45,16 @@ public final class SlotOwnership {
 
     /// @param hasKeysInTransit whether MIGRATE has not finished with some keys of a slot
     public SlotOwnership(
-            ServingState state,
+            ServingState servingState,
             ControlLink controlLink,
-            PeerChannels peers,
+            PeerChannels peerChannels,
             ReturningSlotGuard returningSlotGuard,
             Keyspace keyspace,
             IntPredicate hasKeysInTransit,
             Clock clock) {
-        this.state = state;
+        this.servingState = servingState;
         this.controlLink = controlLink;
-        this.channels = new TemporaryChannels(peers);
+        this.temporaryChannels = new TemporaryChannels(peerChannels);
         this.returningSlotGuard = returningSlotGuard;
         this.keyspace = keyspace;
         this.hasKeysInTransit = hasKeysInTransit;
@@ -66,21 +66,21 @@ public final class SlotOwnership {
     /// @param targetId node id
     /// @return the answer to the proposal; if it was accepted, with a map in which the target owns the slot
     public ProposalReply transferSlot(int slot, String targetId) {
-        var slots = state.slotMap();
-        var owner = slots.shardOfSlot(slot);
-        if (owner == null || owner.getMaster().equals(targetId)) {
-            return slots.moveOfSlot(slot) == null && owner != null
+        var slotMap = servingState.slotMap();
+        var owningShard = slotMap.shardOfSlot(slot);
+        if (owningShard == null || owningShard.getMaster().equals(targetId)) {
+            return slotMap.ongoingMoveOfSlot(slot) == null && owningShard != null
                     ? ProposalReply.newBuilder()
                             .setAccepted(true)
-                            .setMap(slots.clusterMap())
+                            .setMap(slotMap.clusterMap())
                             .build()
-                    : propose(newSlotChange(slot, Action.OWN).setTargetId(targetId));
+                    : deleteStaleKeysAndPropose(newSlotChange(slot, Action.OWN).setTargetId(targetId));
         }
-        var master = slots.masterOf(owner);
+        var master = slotMap.masterOf(owningShard);
         if (master == null) {
             return refusalReply("The owner of hash slot " + slot + " is unknown");
         }
-        return master.getId().equals(slots.ownNodeId())
+        return master.getId().equals(slotMap.ownNodeId())
                 ? transferOwnSlot(slot, targetId)
                 : askOwnerToTransferSlot(master, slot, targetId);
     }
@@ -88,23 +88,23 @@ public final class SlotOwnership {
     /// Like [#transferSlot(int, String)], for a request from another node. The request is never forwarded, so that
     /// nodes with different maps do not forward it in a loop.
     public ProposalReply transferSlotIfOwner(int slot, String targetId) {
-        var owner = state.slotMap().shardOfSlot(slot);
-        return owner == null
-                        || owner.getMaster().equals(targetId)
-                        || owner.getMaster().equals(state.slotMap().ownNodeId())
+        var owningShard = servingState.slotMap().shardOfSlot(slot);
+        return owningShard == null
+                        || owningShard.getMaster().equals(targetId)
+                        || owningShard.getMaster().equals(servingState.slotMap().ownNodeId())
                 ? transferSlot(slot, targetId)
                 : refusalReply("The owner of hash slot " + slot + " has changed, try again");
     }
 
-    private ProposalReply askOwnerToTransferSlot(NodeEntry owner, int slot, String target) {
+    private ProposalReply askOwnerToTransferSlot(NodeEntry owner, int slot, String targetNodeId) {
         try {
-            var reply = channels.callNode(
+            var reply = temporaryChannels.callNode(
                     owner,
                     channel -> ShardGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                             .giveSlot(GiveSlotRequest.newBuilder()
                                     .setSlot(slot)
-                                    .setTargetId(target)
+                                    .setTargetId(targetNodeId)
                                     .build()));
             return controlLink.applyMapFromReply(reply).join();
         } catch (StatusRuntimeException unanswered) {
@@ -113,56 +113,60 @@ public final class SlotOwnership {
         }
     }
 
-    private ProposalReply transferOwnSlot(int slot, String target) {
-        boolean wasMoving = state.slotMap().moveOfSlot(slot) != null;
+    private ProposalReply transferOwnSlot(int slot, String targetNodeId) {
+        boolean wasMoving = servingState.slotMap().ongoingMoveOfSlot(slot) != null;
         if (!wasMoving) {
-            var begun = propose(newSlotChange(slot, Action.MOVE)
-                    .setSourceId(state.slotMap().ownNodeId())
-                    .setTargetId(target));
-            if (!begun.getAccepted()) {
-                return begun;
+            var beginMoveReply = deleteStaleKeysAndPropose(newSlotChange(slot, Action.MOVE)
+                    .setSourceId(servingState.slotMap().ownNodeId())
+                    .setTargetId(targetNodeId));
+            if (!beginMoveReply.getAccepted()) {
+                return beginMoveReply;
             }
         }
-        var slots = state.slotMap();
-        var move = slots.moveOfSlot(slot);
-        var own = slots.shardOfNode(slots.ownNodeId());
-        if (move == null || own == null || !slots.isMaster() || state.hasRestriction(ServingState.REPLICA)) {
+        var slotMap = servingState.slotMap();
+        var ongoingMove = slotMap.ongoingMoveOfSlot(slot);
+        var ownShard = slotMap.shardOfNode(slotMap.ownNodeId());
+        if (ongoingMove == null
+                || ownShard == null
+                || !slotMap.isMaster()
+                || servingState.hasRestriction(ServingState.REPLICA)) {
             return refusalReply("The owner of hash slot " + slot + " has changed, try again");
         }
-        long epoch = own.getEpoch(); // so that a waiting thread does not keep the shard
-        var obstacle = sealSlotIfEmpty(move);
-        if (obstacle != null) {
+        long epoch = ownShard.getEpoch(); // so that a waiting thread does not keep the shard
+        var refusalReason = markSlotEmptyOrExplain(ongoingMove);
+        if (refusalReason != null) {
             if (!wasMoving) {
-                propose(newSlotChange(slot, Action.STABLE));
+                deleteStaleKeysAndPropose(newSlotChange(slot, Action.STABLE));
             }
-            return refusalReply("Can't assign hashslot " + slot + " to a different node while " + obstacle);
+            return refusalReply("Can't assign hashslot " + slot + " to a different node while " + refusalReason);
         }
-        return propose(newSlotChange(slot, Action.OWN)
-                .setTargetId(target)
+        return deleteStaleKeysAndPropose(newSlotChange(slot, Action.OWN)
+                .setTargetId(targetNodeId)
                 .setEmptyInEpoch(epoch)
-                .setMoveBegan(move.getBegan()));
+                .setMoveBegan(ongoingMove.getBegan()));
     }
 
     /// Makes an empty slot that is moving stay empty. Expired keys do not count, because they need not move.
     ///
     /// @return null on success, otherwise the reason of the failure
-    private @Nullable String sealSlotIfEmpty(SlotMove move) {
-        int slot = move.getSlot();
+    private @Nullable String markSlotEmptyOrExplain(SlotMove ongoingMove) {
+        int slot = ongoingMove.getSlot();
         if (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS_MAX)) {
             return "a command locks it. Try again.";
         }
         try {
-            if ((keyspace.keyCount(DEFAULT_DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
+            if ((keyspace.keyCount(DEFAULT_DATABASE, slot) > 0 && hasUnexpiredKeys(slot))
+                    || hasKeysInTransit.test(slot)) {
                 return "I still hold keys for this hash slot.";
             }
-            state.markMovingSlotEmpty(move);
+            servingState.markMovingSlotEmpty(ongoingMove);
             return null;
         } finally {
             keyspace.locks().unlock(slot);
         }
     }
 
-    private boolean hasKeysLeft(int slot) {
+    private boolean hasUnexpiredKeys(int slot) {
         var access = keyspace.openAccess();
         try {
             access.beginCommand(DEFAULT_DATABASE, clock.nowMs());
@@ -176,7 +180,7 @@ public final class SlotOwnership {
         return SetSlot.newBuilder().setSlot(slot).setAction(action);
     }
 
-    private ProposalReply propose(SetSlot.Builder change) {
+    private ProposalReply deleteStaleKeysAndPropose(SetSlot.Builder change) {
         var failure = change.getAction() == Action.STABLE
                 ? null
                 : returningSlotGuard.deleteStaleKeysOnMaster(change.getSlot(), change.getTargetId());
@@ -193,25 +197,27 @@ public final class SlotOwnership {
 
     /// Cancels the move of a slot. Its owner does not change.
     ProposalReply cancelMove(int slot) {
-        return state.slotMap().moveOfSlot(slot) == null
+        return servingState.slotMap().ongoingMoveOfSlot(slot) == null
                 ? ProposalReply.newBuilder().setAccepted(true).build()
-                : propose(newSlotChange(slot, Action.STABLE));
+                : deleteStaleKeysAndPropose(newSlotChange(slot, Action.STABLE));
     }
 
     /// Begins to move the keys of a slot from the shard of one master to that of another.
-    ProposalReply beginMove(int slot, String source, String target) {
-        return isMoveBetween(state.slotMap().moveOfSlot(slot), source, target)
+    ProposalReply beginMove(int slot, String sourceNodeId, String targetNodeId) {
+        return isMoveBetween(servingState.slotMap().ongoingMoveOfSlot(slot), sourceNodeId, targetNodeId)
                 ? ProposalReply.newBuilder().setAccepted(true).build()
-                : propose(newSlotChange(slot, Action.MOVE).setSourceId(source).setTargetId(target));
+                : deleteStaleKeysAndPropose(newSlotChange(slot, Action.MOVE)
+                        .setSourceId(sourceNodeId)
+                        .setTargetId(targetNodeId));
     }
 
-    private boolean isMoveBetween(@Nullable SlotMove move, String source, String target) {
-        var from = state.slotMap().shardOfNode(source);
-        var to = state.slotMap().shardOfNode(target);
-        return move != null
-                && from != null
-                && to != null
-                && move.getSource().equals(from.getId())
-                && move.getTarget().equals(to.getId());
+    private boolean isMoveBetween(@Nullable SlotMove ongoingMove, String sourceNodeId, String targetNodeId) {
+        var sourceShard = servingState.slotMap().shardOfNode(sourceNodeId);
+        var targetShard = servingState.slotMap().shardOfNode(targetNodeId);
+        return ongoingMove != null
+                && sourceShard != null
+                && targetShard != null
+                && ongoingMove.getSource().equals(sourceShard.getId())
+                && ongoingMove.getTarget().equals(targetShard.getId());
     }
 }

@@ -15,10 +15,10 @@ import java.util.function.Function;
 final class TemporaryChannels {
     static final int OPEN_CHANNELS_MAX = 16;
 
-    private static final int WAIT_SECONDS_MAX = 10;
+    private static final int PERMIT_WAIT_SECONDS_MAX = 10;
 
     private final PeerChannels peerChannels;
-    private final Semaphore permits = new Semaphore(OPEN_CHANNELS_MAX, true);
+    private final Semaphore channelPermits = new Semaphore(OPEN_CHANNELS_MAX, true);
 
     TemporaryChannels(PeerChannels peerChannels) {
         this.peerChannels = peerChannels;
@@ -27,23 +27,23 @@ final class TemporaryChannels {
     /// Runs a blocking call, and closes its channel afterwards.
     ///
     /// @throws io.grpc.StatusRuntimeException if the call fails, or if it has not got its turn in time
-    <R> R callNode(NodeEntry node, Function<Channel, R> call) {
+    <R> R callNode(NodeEntry node, Function<Channel, R> rpc) {
         awaitPermit();
         try {
             var channel = peerChannels.builderFor(node).build();
             try {
-                return call.apply(channel);
+                return rpc.apply(channel);
             } finally {
                 channel.shutdownNow();
             }
         } finally {
-            permits.release();
+            channelPermits.release();
         }
     }
 
     private void awaitPermit() {
         try {
-            if (!permits.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+            if (!channelPermits.tryAcquire(PERMIT_WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw Status.RESOURCE_EXHAUSTED
                         .withDescription("too many such requests are in progress")
                         .asRuntimeException();

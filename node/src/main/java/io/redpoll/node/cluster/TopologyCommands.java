@@ -38,19 +38,19 @@ public final class TopologyCommands implements Family {
     /// The heap for each slot of a change, because the owners may divide one range into many.
     private static final int HEAP_BYTES_PER_SLOT = 40;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final ControlLink controlLink;
     private final ClusterMeetService meetService;
     private final ReturningSlotGuard returningSlotGuard;
     private final FailoverReadiness failoverReadiness;
 
     public TopologyCommands(
-            ServingState state,
+            ServingState servingState,
             ControlLink controlLink,
             ClusterMeetService meetService,
             ReturningSlotGuard returningSlotGuard,
             FailoverReadiness failoverReadiness) {
-        this.state = state;
+        this.servingState = servingState;
         this.controlLink = controlLink;
         this.meetService = meetService;
         this.returningSlotGuard = returningSlotGuard;
@@ -79,7 +79,7 @@ public final class TopologyCommands implements Family {
         }
         runInBackgroundAndReply(call, () -> {
             var failure = meetService.meet(new HostAndPort(host, port).requireHostAndValidPort());
-            return failure == null ? failoverReadiness.awaitSentinels() : failure;
+            return failure == null ? failoverReadiness.awaitFaultTolerantSentinels() : failure;
         });
     }
 
@@ -153,7 +153,8 @@ public final class TopologyCommands implements Family {
         requireCluster();
         runSlotChange(call, HashSlot.COUNT, () -> {
             var failure = returningSlotGuard.deleteAllLocalStaleKeys("DB must be empty to perform CLUSTER FLUSHSLOTS.");
-            var shard = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
+            var shard =
+                    servingState.slotMap().shardOfNode(servingState.slotMap().ownNodeId());
             // A copy, so that the wait keeps no part of the map.
             var slots =
                     shard == null ? List.<SlotRange>of() : SlotRanges.fromBitSet(SlotRanges.of(shard.getSlotsList()));
@@ -163,10 +164,10 @@ public final class TopologyCommands implements Family {
 
     private static List<SlotRange> parseSingleSlots(Call call) {
         var slots = new ArrayList<SlotRange>();
-        var seen = new boolean[HashSlot.COUNT];
+        var isSlotSeen = new boolean[HashSlot.COUNT];
         for (int i = 2; i < call.count(); i++) {
             int slot = Call.parseSlot(call.at(i));
-            markSlotsOrRejectDuplicate(seen, slot, slot);
+            markSlotsOrRejectDuplicate(isSlotSeen, slot, slot);
             slots.add(SlotRanges.range(slot, slot));
         }
         return slots;
@@ -177,34 +178,35 @@ public final class TopologyCommands implements Family {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
         var slots = new ArrayList<SlotRange>();
-        var seen = new boolean[HashSlot.COUNT];
+        var isSlotSeen = new boolean[HashSlot.COUNT];
         for (int i = 2; i < call.count(); i += 2) {
-            int first = Call.parseSlot(call.at(i));
-            int last = Call.parseSlot(call.at(i + 1));
-            if (first > last) {
-                throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
+            int firstSlot = Call.parseSlot(call.at(i));
+            int lastSlot = Call.parseSlot(call.at(i + 1));
+            if (firstSlot > lastSlot) {
+                throw CommandException.error(
+                        "start slot number " + firstSlot + " is greater than end slot number " + lastSlot);
             }
-            markSlotsOrRejectDuplicate(seen, first, last);
-            slots.add(SlotRanges.range(first, last));
+            markSlotsOrRejectDuplicate(isSlotSeen, firstSlot, lastSlot);
+            slots.add(SlotRanges.range(firstSlot, lastSlot));
         }
         return slots;
     }
 
-    private static void markSlotsOrRejectDuplicate(boolean[] seen, int first, int last) {
-        for (int slot = first; slot <= last; slot++) {
-            if (seen[slot]) {
+    private static void markSlotsOrRejectDuplicate(boolean[] isSlotSeen, int firstSlot, int lastSlot) {
+        for (int slot = firstSlot; slot <= lastSlot; slot++) {
+            if (isSlotSeen[slot]) {
                 throw CommandException.error("Slot " + slot + " specified multiple times");
             }
-            seen[slot] = true;
+            isSlotSeen[slot] = true;
         }
     }
 
     private void addOrRemoveSlots(Call call, List<SlotRange> slots, boolean isRemoval) {
         requireCluster();
-        int count = slots.stream()
+        int slotCount = slots.stream()
                 .mapToInt(range -> range.getLast() - range.getFirst() + 1)
                 .sum();
-        runSlotChange(call, count, () -> meetService.changeOwnSlots(slots, isRemoval));
+        runSlotChange(call, slotCount, () -> meetService.changeOwnSlots(slots, isRemoval));
     }
 
     private static void runSlotChange(Call call, int slotCount, Callable<@Nullable String> task) {
@@ -218,15 +220,15 @@ public final class TopologyCommands implements Family {
 
     /// Runs a task on a new thread, because the task waits for other processes.
     private static CompletableFuture<@Nullable String> runOnVirtualThread(Callable<@Nullable String> task) {
-        var outcome = new CompletableFuture<@Nullable String>();
+        var failureReason = new CompletableFuture<@Nullable String>();
         Thread.ofVirtual().name("cluster change").start(() -> {
             try {
-                outcome.complete(task.call());
+                failureReason.complete(task.call());
             } catch (Exception e) {
-                outcome.completeExceptionally(e);
+                failureReason.completeExceptionally(e);
             }
         });
-        return outcome;
+        return failureReason;
     }
 
     final Command clusterReplicate = runs("cluster|replicate node-id", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
@@ -240,32 +242,32 @@ public final class TopologyCommands implements Family {
     /// The reply waits for the first synchronization with the master: see [FailoverReadiness].
     void replicate(Call call) {
         requireCluster();
-        var id = call.at(2).toString();
-        if (state.slotMap().node(id) == null) {
-            throw CommandException.error("Unknown node " + id);
+        var masterId = call.at(2).toString();
+        if (servingState.slotMap().node(masterId) == null) {
+            throw CommandException.error("Unknown node " + masterId);
         }
-        if (id.equals(state.slotMap().ownNodeId())) {
+        if (masterId.equals(servingState.slotMap().ownNodeId())) {
             throw CommandException.error("Can't replicate myself");
         }
-        var shard = state.slotMap().shardOfNode(id);
-        if (shard != null && !shard.getMaster().equals(id)) {
+        var shard = servingState.slotMap().shardOfNode(masterId);
+        if (shard != null && !shard.getMaster().equals(masterId)) {
             throw CommandException.error("I can only replicate a master, not a replica.");
         }
         runInBackgroundAndReply(call, () -> {
-            var failure = state.slotMap().isMaster()
+            var failure = servingState.slotMap().isMaster()
                     ? returningSlotGuard.deleteAllLocalStaleKeys(
                             "To set a master the node must be empty and without assigned slots.")
                     : null;
             if (failure != null) {
                 return failure;
             }
-            var refusal = propose(Proposal.newBuilder()
+            var refusal = proposeAndGetRefusal(Proposal.newBuilder()
                     .setReplicate(Replicate.newBuilder()
-                            .setNodeId(state.slotMap().ownNodeId())
-                            .setMasterId(id))
+                            .setNodeId(servingState.slotMap().ownNodeId())
+                            .setMasterId(masterId))
                     .build());
             if (refusal == null) {
-                failoverReadiness.awaitSync(id);
+                failoverReadiness.awaitSyncWithMaster(masterId);
             }
             return refusal;
         });
@@ -280,39 +282,41 @@ public final class TopologyCommands implements Family {
     /// --cluster del-node` gives the replicas another master only after this command.
     void forget(Call call) {
         requireCluster();
-        var id = call.at(2).toString();
-        if (id.equals(state.slotMap().ownNodeId())) {
+        var nodeId = call.at(2).toString();
+        if (nodeId.equals(servingState.slotMap().ownNodeId())) {
             throw CommandException.error("I tried hard but I can't forget myself...");
         }
-        if (state.hasNodeRecentlyLeft(id) && state.slotMap().node(id) == null) {
+        if (servingState.hasNodeRecentlyLeft(nodeId) && servingState.slotMap().node(nodeId) == null) {
             call.reply().ok(); // removed already, by the same command on another node
             return;
         }
-        if (state.slotMap().node(id) == null) {
-            throw CommandException.error("Unknown node " + id);
+        if (servingState.slotMap().node(nodeId) == null) {
+            throw CommandException.error("Unknown node " + nodeId);
         }
         PendingOutcome.startAndReplyWhenDone(
                 call,
-                () -> handOverEmptyShard(id)
+                () -> handOverIfShardHasNoSlots(nodeId)
                         .thenCompose(refusal -> refusal != null
                                 ? CompletableFuture.completedFuture(refusal)
-                                : runOnVirtualThread(() -> propose(Proposal.newBuilder()
-                                        .setForget(ForgetNode.newBuilder().setNodeId(id))
+                                : runOnVirtualThread(() -> proposeAndGetRefusal(Proposal.newBuilder()
+                                        .setForget(ForgetNode.newBuilder().setNodeId(nodeId))
                                         .build())))
-                        .thenApply(refusal -> state.slotMap().node(id) == null ? null : refusal));
+                        .thenApply(refusal -> servingState.slotMap().node(nodeId) == null ? null : refusal));
     }
 
-    private CompletableFuture<@Nullable String> handOverEmptyShard(String masterId) {
-        var slots = state.slotMap();
-        var shard = slots.shardOfNode(masterId);
-        var node = slots.node(masterId);
-        boolean isNeeded = shard != null
+    private CompletableFuture<@Nullable String> handOverIfShardHasNoSlots(String masterId) {
+        var slotMap = servingState.slotMap();
+        var shard = slotMap.shardOfNode(masterId);
+        var node = slotMap.node(masterId);
+        boolean isHandOverNeeded = shard != null
                 && shard.getMaster().equals(masterId)
                 && shard.getSlotsCount() == 0
                 && shard.getReplicasCount() > 0
                 && node != null
                 && !node.getFailing();
-        return isNeeded ? handOver(masterId, HandOverGoal.TO_GO, false) : CompletableFuture.completedFuture(null);
+        return isHandOverNeeded
+                ? requestHandOver(masterId, HandOverGoal.TO_GO, false)
+                : CompletableFuture.completedFuture(null);
     }
 
     final Command clusterFailover = runs("cluster|failover [FORCE|TAKEOVER]", ADMIN, STALE, CHANGES_CLUSTER)
@@ -334,15 +338,15 @@ public final class TopologyCommands implements Family {
             }
             force = true;
         }
-        if (state.slotMap().isMaster() && !(force && state.hasRestriction(ServingState.REPLICA))) {
+        if (servingState.slotMap().isMaster() && !(force && servingState.hasRestriction(ServingState.REPLICA))) {
             throw CommandException.error("You should send CLUSTER FAILOVER to a replica");
         }
         boolean isForced = force;
         PendingOutcome.startAndReplyWhenDone(
-                call, () -> handOver(state.slotMap().ownNodeId(), HandOverGoal.TO_LEAD, isForced));
+                call, () -> requestHandOver(servingState.slotMap().ownNodeId(), HandOverGoal.TO_LEAD, isForced));
     }
 
-    private CompletableFuture<@Nullable String> handOver(String nodeId, HandOverGoal goal, boolean force) {
+    private CompletableFuture<@Nullable String> requestHandOver(String nodeId, HandOverGoal goal, boolean force) {
         return controlLink
                 .handOverShard(HandOverRequest.newBuilder()
                         .setNodeId(nodeId)
@@ -370,7 +374,7 @@ public final class TopologyCommands implements Family {
     }
 
     private void requireCluster() {
-        if (!state.isClusterEnabled()) {
+        if (!servingState.isClusterEnabled()) {
             throw CLUSTER_DISABLED;
         }
     }
@@ -378,7 +382,7 @@ public final class TopologyCommands implements Family {
     /// Blocks until the sentinels have answered.
     ///
     /// @return null on success, otherwise the reason for the refusal
-    private @Nullable String propose(Proposal proposal) {
+    private @Nullable String proposeAndGetRefusal(Proposal proposal) {
         var reply = controlLink.proposeAndWait(proposal);
         return reply.getAccepted() ? null : reply.getReason();
     }

@@ -75,7 +75,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.latencyEvents = latencyEvents;
         this.journaller = new CommandJournaller(journal);
         this.expiryThread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::runExpiryLoop);
-        servingState.onRestrictionsLifted(liftedRestrictions -> {
+        servingState.setRestrictionsLiftedListener(liftedRestrictions -> {
             if ((liftedRestrictions & Admission.WRITES_STOPPED_MASK) != 0) {
                 wake();
             }

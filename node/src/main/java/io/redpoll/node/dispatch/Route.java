@@ -297,7 +297,7 @@ final class Route {
 
     private static @Nullable CommandException askRedirect(
             int slot, Session session, ServingState state, SlotMap slotMap) {
-        var slotMove = slotMap.moveOfSlot(slot);
+        var slotMove = slotMap.ongoingMoveOfSlot(slot);
         var targetShard = slotMove == null ? null : slotMap.shard(slotMove.getTarget());
         var master = targetShard == null ? null : slotMap.masterOf(targetShard);
         return master == null ? null : CommandException.ask(slot, state.redirectAddress(master, session));

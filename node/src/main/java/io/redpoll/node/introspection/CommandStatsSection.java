@@ -29,7 +29,7 @@ public final class CommandStatsSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         for (var command : commandTable.get().allCommands()) {
             var sum = counters.sumForCommand(command.id());
             if (!sum.isEmpty()) {

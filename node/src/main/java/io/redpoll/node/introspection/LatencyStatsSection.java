@@ -35,7 +35,7 @@ public final class LatencyStatsSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         var config = settings.get();
         if (!config.tracksCommandLatency()) {
             return;

@@ -42,7 +42,7 @@ public final class MemorySection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         var now = memoryFacts.currentUsage();
         to.addBytesAndHumanFields("used_memory", now.usedBytes())
                 .addBytesAndHumanFields("used_memory_rss", now.residentBytes())

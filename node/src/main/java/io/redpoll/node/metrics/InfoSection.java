@@ -6,7 +6,7 @@ public interface InfoSection {
     String title();
 
     /// Writes the section's lines, in Redis's order and with Redis's names if they exist.
-    void write(InfoLines to);
+    void writeFields(InfoLines to);
 
     /// Whether INFO without arguments includes it.
     default boolean isShownByDefault() {

@@ -32,38 +32,40 @@ final class FunctionCopy {
 
     /// Sends the functions and waits until the target has them.
     ///
-    /// @param map a cluster map that contains the transfer
+    /// @param clusterMap a cluster map that contains the transfer
     /// @return the reason for the failure; empty on success
     static String sendFunctions(
-            InternalClients internalClients, ManagedChannel target, ClusterMap map, SlotTransfer transfer)
+            InternalClients internalClients, ManagedChannel targetChannel, ClusterMap clusterMap, SlotTransfer transfer)
             throws InterruptedException {
-        byte[] command;
+        byte[] restoreCommand;
         try {
-            command = buildRestoreCommand(internalClients);
+            restoreCommand = buildRestoreCommand(internalClients);
         } catch (TooManyClientsException e) {
             return ErrorText.of(e);
         }
-        var answer = new CompletableFuture<SlotsReceived>();
-        var requests = SlotReceiverGrpc.newStub(target)
+        var replyFuture = new CompletableFuture<SlotsReceived>();
+        var requestStream = SlotReceiverGrpc.newStub(targetChannel)
                 .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .receive(new Answer(answer));
-        requests.onNext(
-                SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
-        for (int at = 0, length; at < command.length; at += length) {
-            length = Math.min(MESSAGE_BYTES_MAX, command.length - at);
-            requests.onNext(SlotData.newBuilder()
-                    .setCommands(UnsafeByteOperations.unsafeWrap(command, at, length))
-                    .setUnfinished(at + length < command.length)
+                .receive(new Answer(replyFuture));
+        requestStream.onNext(SlotData.newBuilder()
+                .setMap(clusterMap)
+                .setBegan(transfer.getBegan())
+                .build());
+        for (int offset = 0, length; offset < restoreCommand.length; offset += length) {
+            length = Math.min(MESSAGE_BYTES_MAX, restoreCommand.length - offset);
+            requestStream.onNext(SlotData.newBuilder()
+                    .setCommands(UnsafeByteOperations.unsafeWrap(restoreCommand, offset, length))
+                    .setUnfinished(offset + length < restoreCommand.length)
                     .build());
         }
-        requests.onNext(SlotData.newBuilder().setConfirm(true).build());
+        requestStream.onNext(SlotData.newBuilder().setConfirm(true).build());
         try {
-            return answer.get().getRefusal();
+            return replyFuture.get().getRefusal();
         } catch (ExecutionException failed) {
             return PeerErrors.describe(failed);
         } finally {
             // After a half-close, the target could keep the call and its unsent messages until the deadline.
-            requests.onError(Status.CANCELLED.asException());
+            requestStream.onError(Status.CANCELLED.asException());
         }
     }
 
@@ -76,11 +78,11 @@ final class FunctionCopy {
             client.commandBuffer().array(2);
             client.commandBuffer().bulk("FUNCTION");
             client.commandBuffer().bulk("DUMP");
-            var functions = client.runAndCollectReplies(SlotReceiver.DATABASE);
+            var dumpReply = client.runAndCollectReplies(SlotReceiver.CLUSTER_DATABASE);
             command.array(4);
             command.bulk("FUNCTION");
             command.bulk("RESTORE");
-            command.raw(functions.address(), functions.size());
+            command.raw(dumpReply.address(), dumpReply.size());
             command.bulk("REPLACE");
             var bytes = new byte[command.size()];
             Memory.copy(command.address(), bytes, 0, bytes.length);

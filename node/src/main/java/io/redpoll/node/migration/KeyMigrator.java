@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyMigrator implements AutoCloseable {
     private static final long CONNECTION_IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final long IDLE_CONNECTIONS_MAX = 64;
-    private static final long TRANSIT_POLL_MS = 5;
+    private static final long BUSY_KEY_POLL_INTERVAL_MS = 5;
     private static final int KEYS_PER_BATCH_MAX = 1000;
     private static final int BYTES_PER_BATCH_MAX = 16 << 20;
 
@@ -61,7 +61,7 @@ public final class KeyMigrator implements AutoCloseable {
     private static final String MASTER_CHANGED_ERROR = "TRYAGAIN The master may have changed during the migration";
 
     /// The memory of the values that all migrations are sending.
-    private static final AtomicLong TOTAL_PAYLOAD_BYTES = new AtomicLong();
+    private static final AtomicLong PAYLOAD_BYTES_IN_FLIGHT = new AtomicLong();
     private static final byte[] UNWATCH = bytes("UNWATCH");
     private static final byte[] WATCH = bytes("WATCH");
     private static final byte[] PTTL = bytes("PTTL");
@@ -78,16 +78,16 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// The arguments of MIGRATE.
     ///
-    /// @param database the database on this server
+    /// @param sourceDatabase the database on this server
     /// @param targetDatabase the database on the other server
     /// @param credentials the arguments of AUTH; empty for none
     record MigrateOptions(
             HostAndPort target,
-            int database,
+            int sourceDatabase,
             int targetDatabase,
             long timeoutMs,
-            boolean isCopy,
-            boolean isReplace,
+            boolean keepsSourceKeys,
+            boolean replacesTargetKeys,
             List<byte[]> credentials,
             List<byte[]> keys) {}
 
@@ -95,8 +95,9 @@ public final class KeyMigrator implements AutoCloseable {
     ///
     /// @param error the error reply for the client; null for none
     /// @param anyKeyExisted whether any of the keys existed
-    /// @param writtenPosition the journal position after the migration's last change on this node; 0 for none
-    record Outcome(@Nullable String error, boolean anyKeyExisted, long writtenPosition) {}
+    /// @param lastWriteJournalPosition the journal position after the migration's last change on this node; 0 for
+    ///     none
+    record Outcome(@Nullable String error, boolean anyKeyExisted, long lastWriteJournalPosition) {}
 
     /// A key that is to be sent.
     private static final class Item {
@@ -104,7 +105,7 @@ public final class KeyMigrator implements AutoCloseable {
 
         /// The value as a bulk string; null if there is no such key.
         @Nullable
-        ByteBuf payload;
+        ByteBuf dumpPayload;
 
         long ttlMs;
 
@@ -123,28 +124,28 @@ public final class KeyMigrator implements AutoCloseable {
         }
 
         /// Gives up the copy on the other server, if there is one. In a moving slot, [KeysInDoubt] deletes it.
-        void abandonTargetCopy() {
+        void leaveCopyAtTarget() {
             mayExistAtTarget |= isAcceptedByTarget;
             isAcceptedByTarget = false;
         }
 
         void releasePayload() {
-            if (payload != null) {
-                TOTAL_PAYLOAD_BYTES.addAndGet(-payload.capacity());
-                payload.release();
-                payload = null;
+            if (dumpPayload != null) {
+                PAYLOAD_BYTES_IN_FLIGHT.addAndGet(-dumpPayload.capacity());
+                dumpPayload.release();
+                dumpPayload = null;
             }
         }
     }
 
     /// The progress of a migration.
     private static final class Progress {
-        final List<Item> items;
+        final List<Item> keysToMigrate;
         /// The keys that stay in transit after their group has ended.
-        final List<byte[]> keysInDoubt = new ArrayList<>();
+        final List<byte[]> keysPossiblyCopied = new ArrayList<>();
 
         /// See [ServingState#masterGeneration()]; as it was when the migration began.
-        final long masterGeneration;
+        final long masterGenerationAtStart;
 
         /// In a cluster, the slot of all keys.
         final int slot;
@@ -156,13 +157,13 @@ public final class KeyMigrator implements AutoCloseable {
         boolean anyKeyExisted;
 
         @Nullable
-        String error;
+        String firstError;
 
         Progress(List<byte[]> keys, ServingState state) {
-            masterGeneration = state.masterGeneration();
+            masterGenerationAtStart = state.masterGeneration();
             slot = HashSlot.of(keys.getFirst());
             wasSlotOwnedAtStart = state.slotMap().belongsToOwnShard(slot);
-            items = keys.stream().map(Item::new).toList();
+            keysToMigrate = keys.stream().map(Item::new).toList();
         }
     }
 
@@ -181,11 +182,11 @@ public final class KeyMigrator implements AutoCloseable {
     private final ServingState servingState;
     private final KeysInTransit keysInTransit;
     private final InternalClients internalClients;
-    private final KeysInDoubt keysInDoubt;
+    private final KeysInDoubt uncertainCopyCleaner;
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
     private final Map<HostAndPort, MigrationTarget> idleConnections = new ConcurrentHashMap<>();
-    private final HeapAccount idleConnectionHeap = HeapBudget.MIGRATIONS.openAccount(Math.min(
+    private final HeapAccount idleConnectionHeapAccount = HeapBudget.MIGRATIONS.openAccount(Math.min(
             IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES_PER_CONNECTION, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
     /// @param tls for connections to other servers
@@ -199,7 +200,7 @@ public final class KeyMigrator implements AutoCloseable {
         this.servingState = servingState;
         this.keysInTransit = keysInTransit;
         this.internalClients = internalClients;
-        this.keysInDoubt = new KeysInDoubt(servingState, keysInTransit, peers);
+        this.uncertainCopyCleaner = new KeysInDoubt(servingState, keysInTransit, peers);
         this.tls = tls;
         this.timer = timer;
     }
@@ -225,7 +226,7 @@ public final class KeyMigrator implements AutoCloseable {
         var progress = new Progress(options.keys(), servingState);
         var idleConnection = idleConnections.remove(options.target());
         if (idleConnection != null) {
-            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
+            idleConnectionHeapAccount.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
             try {
                 return migrateOverConnection(options, client, idleConnection, progress);
             } catch (SocketTimeoutException e) {
@@ -263,94 +264,104 @@ public final class KeyMigrator implements AutoCloseable {
     private Outcome migrateOverConnection(
             MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
-        String refused;
-        boolean isUsable = false;
+        String targetError;
+        boolean isConnectionReusable = false;
         try {
             target.setTimeoutMs(options.timeoutMs());
-            refused = sendHandshake(options, target);
-            while (refused == null
-                    && progress.keysInDoubt.isEmpty()
-                    && progress.processedKeyCount < progress.items.size()) {
+            targetError = sendHandshake(options, target);
+            while (targetError == null
+                    && progress.keysPossiblyCopied.isEmpty()
+                    && progress.processedKeyCount < progress.keysToMigrate.size()) {
                 migrateBatch(options, client, target, progress);
             }
-            if (refused == null && progress.error == null && progress.processedKeyCount < progress.items.size()) {
-                refused = MASTER_CHANGED_ERROR; // a key in doubt has ended the migration
+            if (targetError == null
+                    && progress.firstError == null
+                    && progress.processedKeyCount < progress.keysToMigrate.size()) {
+                targetError = MASTER_CHANGED_ERROR; // a key in doubt has ended the migration
             }
-            isUsable = true;
+            isConnectionReusable = true;
         } finally {
-            if (!progress.keysInDoubt.isEmpty()) {
-                keysInDoubt.deleteCopiesInBackground(List.copyOf(progress.keysInDoubt), target);
-                progress.keysInDoubt.clear();
-            } else if (isUsable) {
+            if (!progress.keysPossiblyCopied.isEmpty()) {
+                uncertainCopyCleaner.deleteCopiesInBackground(List.copyOf(progress.keysPossiblyCopied), target);
+                progress.keysPossiblyCopied.clear();
+            } else if (isConnectionReusable) {
                 keepConnectionForReuse(options.target(), target);
             } else {
                 target.close();
             }
         }
         return new Outcome(
-                refused == null ? progress.error : refused, progress.anyKeyExisted, client.lastWriteJournalPosition());
+                targetError == null ? progress.firstError : targetError,
+                progress.anyKeyExisted,
+                client.lastWriteJournalPosition());
     }
 
     private void keepConnectionForReuse(HostAndPort address, MigrationTarget target) {
-        if (!idleConnectionHeap.tryCharge(MigrationTarget.HEAP_BYTES_PER_CONNECTION)) {
+        if (!idleConnectionHeapAccount.tryCharge(MigrationTarget.HEAP_BYTES_PER_CONNECTION)) {
             target.close();
             return;
         }
         target.markUsed();
-        idleConnections.merge(address, target, (before, now) -> {
-            before.close();
-            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
-            return now;
+        idleConnections.merge(address, target, (previousConnection, newConnection) -> {
+            previousConnection.close();
+            idleConnectionHeapAccount.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
+            return newConnection;
         });
     }
 
     private void migrateBatch(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
-        awaitMarkInTransit(options, progress.items.get(progress.processedKeyCount));
-        int end = progress.processedKeyCount + 1;
+        awaitMarkInTransit(options, progress.keysToMigrate.get(progress.processedKeyCount));
+        int batchEndIndex = progress.processedKeyCount + 1;
         try {
-            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
-            runLocalCommand(client, options.database(), UNWATCH);
-            long bytes = watchAndDumpKey(client, options, progress.items.get(progress.processedKeyCount), 0);
+            long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
+            runLocalCommand(client, options.sourceDatabase(), UNWATCH);
+            long bytes = watchAndDumpKey(client, options, progress.keysToMigrate.get(progress.processedKeyCount), 0);
             while (bytes < BYTES_PER_BATCH_MAX
-                    && isWithinPayloadLimit(TOTAL_PAYLOAD_BYTES.get())
+                    && isWithinPayloadLimit(PAYLOAD_BYTES_IN_FLIGHT.get())
                     && bytes <= MemoryCeiling.PROCESS.availableBytes()
-                    && end < progress.items.size()
-                    && end < progress.processedKeyCount + KEYS_PER_BATCH_MAX
-                    && tryMarkInTransit(options, progress.items.get(end))) {
-                bytes = watchAndDumpKey(client, options, progress.items.get(end++), bytes);
+                    && batchEndIndex < progress.keysToMigrate.size()
+                    && batchEndIndex < progress.processedKeyCount + KEYS_PER_BATCH_MAX
+                    && tryMarkInTransit(options, progress.keysToMigrate.get(batchEndIndex))) {
+                bytes = watchAndDumpKey(client, options, progress.keysToMigrate.get(batchEndIndex++), bytes);
             }
-            var group = progress.items.subList(progress.processedKeyCount, end);
+            var batchItems = progress.keysToMigrate.subList(progress.processedKeyCount, batchEndIndex);
             long beganNs = System.nanoTime();
-            var changed = sendAndDeleteUnchanged(options, client, target, group, progress);
+            var changedItems = sendAndDeleteUnchanged(options, client, target, batchItems, progress);
             long firstAttemptMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
             target.setTimeoutMs(Math.min(options.timeoutMs(), WRITES_BLOCKED_TIMEOUT_MS + 2 * firstAttemptMs));
-            for (int attempt = 2; !changed.isEmpty(); attempt++) {
-                group.forEach(Item::releasePayload);
-                if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
-                    rollBackCopies(options, target, changed, progress);
+            for (int attempt = 2; !changedItems.isEmpty(); attempt++) {
+                batchItems.forEach(Item::releasePayload);
+                if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadlineNs > 0) {
+                    rollBackCopies(options, target, changedItems, progress);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
                 // Frozen keys still expire, and one of them would fail each transaction that has all of them.
-                var parts = Lists.partition(changed, attempt == 2 ? changed.size() : 1);
-                changed = new ArrayList<>();
+                var parts = Lists.partition(changedItems, attempt == 2 ? changedItems.size() : 1);
+                changedItems = new ArrayList<>();
                 for (var part : parts) {
                     blockWritesAndReread(client, options, part);
-                    changed.addAll(sendAndDeleteUnchanged(options, client, target, part, progress));
-                    part.forEach(item -> endAttempt(options, item));
+                    changedItems.addAll(sendAndDeleteUnchanged(options, client, target, part, progress));
+                    part.forEach(item -> releaseAfterAttempt(options, item));
                 }
             }
         } catch (Refused e) {
-            progress.items
-                    .subList(progress.processedKeyCount, end)
+            progress.keysToMigrate
+                    .subList(progress.processedKeyCount, batchEndIndex)
                     .forEach(Item::releasePayload); // the target may stall
-            rollBackCopies(options, target, progress.items.subList(progress.processedKeyCount, end), progress);
+            rollBackCopies(
+                    options,
+                    target,
+                    progress.keysToMigrate.subList(progress.processedKeyCount, batchEndIndex),
+                    progress);
             throw e;
         } finally {
-            for (var item : progress.items.subList(progress.processedKeyCount, end)) {
-                endAttempt(options, item);
-                if (item.isInTransit && !options.isCopy() && keysInDoubt.addIfSlotIsLeaving(item.key)) {
-                    progress.keysInDoubt.add(item.key);
+            for (var item : progress.keysToMigrate.subList(progress.processedKeyCount, batchEndIndex)) {
+                releaseAfterAttempt(options, item);
+                if (item.isInTransit
+                        && !options.keepsSourceKeys()
+                        && uncertainCopyCleaner.markInDoubtIfSlotIsMigrating(item.key)) {
+                    progress.keysPossiblyCopied.add(item.key);
                     item.isAcceptedByTarget = false;
                     item.mayExistAtTarget = false;
                     item.isInTransit = false;
@@ -359,7 +370,7 @@ public final class KeyMigrator implements AutoCloseable {
                 }
             }
         }
-        progress.processedKeyCount = end;
+        progress.processedKeyCount = batchEndIndex;
         target.setTimeoutMs(options.timeoutMs());
     }
 
@@ -369,27 +380,29 @@ public final class KeyMigrator implements AutoCloseable {
     private List<Item> sendAndDeleteUnchanged(
             MigrateOptions options, InternalClient client, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException, Refused, InterruptedException {
-        progress.anyKeyExisted |= items.stream().anyMatch(item -> item.payload != null);
-        var refused = sendRestores(options, target, items, progress);
-        progress.error = progress.error == null ? refused : progress.error;
-        var sent = items.stream().filter(item -> item.isAcceptedByTarget).toList();
-        if (options.isCopy() || sent.isEmpty() || deleteIfUnchanged(client, options, sent)) {
-            sent.forEach(item -> item.isAcceptedByTarget = false); // these copies must stay, whatever fails later
+        progress.anyKeyExisted |= items.stream().anyMatch(item -> item.dumpPayload != null);
+        var targetError = sendRestores(options, target, items, progress);
+        progress.firstError = progress.firstError == null ? targetError : progress.firstError;
+        var acceptedItems =
+                items.stream().filter(item -> item.isAcceptedByTarget).toList();
+        if (options.keepsSourceKeys() || acceptedItems.isEmpty() || deleteIfUnchanged(client, options, acceptedItems)) {
+            acceptedItems.forEach(
+                    item -> item.isAcceptedByTarget = false); // these copies must stay, whatever fails later
             return List.of();
         }
-        if (mayHaveNewOwner(progress)) { // another attempt could overwrite newer values
+        if (maySlotHaveNewOwner(progress)) { // another attempt could overwrite newer values
             throw new Refused(MASTER_CHANGED_ERROR);
         }
-        return sent;
+        return acceptedItems;
     }
 
     /// Holds back the writes to some keys, and then watches and reads only these keys.
     private void blockWritesAndReread(InternalClient client, MigrateOptions options, List<Item> items)
             throws Refused, InterruptedException {
-        runLocalCommand(client, options.database(), UNWATCH);
+        runLocalCommand(client, options.sourceDatabase(), UNWATCH);
         long bytes = 0;
         for (var item : items) {
-            keysInTransit.freeze(options.database(), item.key);
+            keysInTransit.freeze(options.sourceDatabase(), item.key);
             bytes = watchAndDumpKey(client, options, item, bytes);
         }
     }
@@ -397,26 +410,26 @@ public final class KeyMigrator implements AutoCloseable {
     /// Waits while another MIGRATE is sending the first key of this group. This cannot deadlock, because no other key
     /// is held while waiting: a group ends before any further key that another MIGRATE is sending.
     private void awaitMarkInTransit(MigrateOptions options, Item first) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
         while (!tryMarkInTransit(options, first)) {
-            if (System.nanoTime() - deadline > 0) {
+            if (System.nanoTime() - deadlineNs > 0) {
                 throw new SocketTimeoutException("another client is moving the key");
             }
-            Thread.sleep(TRANSIT_POLL_MS);
+            Thread.sleep(BUSY_KEY_POLL_INTERVAL_MS);
         }
     }
 
     private boolean tryMarkInTransit(MigrateOptions options, Item item) {
-        item.isInTransit = keysInTransit.add(options.database(), item.key);
+        item.isInTransit = keysInTransit.add(options.sourceDatabase(), item.key);
         return item.isInTransit;
     }
 
     /// Frees the value, and lets writes to the key continue. The key stays in transit only if the other server may have
     /// a copy that is not final.
-    private void endAttempt(MigrateOptions options, Item item) {
+    private void releaseAfterAttempt(MigrateOptions options, Item item) {
         item.releasePayload();
         if (item.isInTransit) {
-            keysInTransit.unfreeze(options.database(), item.key);
+            keysInTransit.unfreeze(options.sourceDatabase(), item.key);
         }
         if (!item.isAcceptedByTarget && !item.mayExistAtTarget) {
             unmarkInTransit(options, item);
@@ -426,24 +439,24 @@ public final class KeyMigrator implements AutoCloseable {
     private void unmarkInTransit(MigrateOptions options, Item item) {
         if (item.isInTransit) {
             item.isInTransit = false;
-            keysInTransit.remove(options.database(), item.key);
+            keysInTransit.remove(options.sourceDatabase(), item.key);
         }
     }
 
     private static @Nullable String sendHandshake(MigrateOptions options, MigrationTarget target) throws IOException {
-        int replies = 0;
+        int expectedReplyCount = 0;
         if (!options.credentials().isEmpty()) {
             var words = new ArrayList<>(List.of(AUTH));
             words.addAll(options.credentials());
-            target.send(words);
-            replies++;
+            target.sendCommand(words);
+            expectedReplyCount++;
         }
         if (target.selectedDatabase() != options.targetDatabase()) {
-            target.send(List.of(SELECT, bytes(Integer.toString(options.targetDatabase()))));
-            replies++;
+            target.sendCommand(List.of(SELECT, bytes(Integer.toString(options.targetDatabase()))));
+            expectedReplyCount++;
         }
         String error = null;
-        for (int i = 0; i < replies; i++) {
+        for (int i = 0; i < expectedReplyCount; i++) {
             error = keepFirstError(error, target.readReply());
         }
         target.setSelectedDatabase(error == null ? options.targetDatabase() : MigrationTarget.UNKNOWN_DATABASE);
@@ -452,30 +465,30 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Watches a key, then reads it, so that a later change is noticed when the key is deleted.
     ///
-    /// @param groupBytes the memory of the values that this migration holds already
+    /// @param batchBytesSoFar the memory of the values that this migration holds already
     /// @return that memory with the copy of this value
-    private static long watchAndDumpKey(InternalClient client, MigrateOptions options, Item item, long groupBytes)
+    private static long watchAndDumpKey(InternalClient client, MigrateOptions options, Item item, long batchBytesSoFar)
             throws Refused, InterruptedException {
         item.releasePayload();
-        runLocalCommand(client, options.database(), WATCH, item.key);
-        item.ttlMs = parseIntegerReply(runLocalCommand(client, options.database(), PTTL, item.key));
-        var value = runLocalCommand(client, options.database(), DUMP, item.key);
-        item.payload = isNil(value) ? null : value.takeBuffer();
-        if (item.payload == null) {
-            return groupBytes;
+        runLocalCommand(client, options.sourceDatabase(), WATCH, item.key);
+        item.ttlMs = parseIntegerReply(runLocalCommand(client, options.sourceDatabase(), PTTL, item.key));
+        var dumpReply = runLocalCommand(client, options.sourceDatabase(), DUMP, item.key);
+        item.dumpPayload = isNil(dumpReply) ? null : dumpReply.takeBuffer();
+        if (item.dumpPayload == null) {
+            return batchBytesSoFar;
         }
-        int bytes = item.payload.capacity();
-        if (!isWithinPayloadLimit(TOTAL_PAYLOAD_BYTES.getAndAdd(bytes))
-                && groupBytes + bytes > SMALL_PAYLOAD_BYTES_MAX) {
+        int bytes = item.dumpPayload.capacity();
+        if (!isWithinPayloadLimit(PAYLOAD_BYTES_IN_FLIGHT.getAndAdd(bytes))
+                && batchBytesSoFar + bytes > SMALL_PAYLOAD_BYTES_MAX) {
             throw new Refused("OOM migrations hold too much memory");
         }
-        return groupBytes + bytes;
+        return batchBytesSoFar + bytes;
     }
 
     /// Whether another value may be added to those of all migrations. A target that does not read keeps them for long.
     private static boolean isWithinPayloadLimit(long payloadBytes) {
-        long ceiling = MemoryCeiling.PROCESS.bytes();
-        return ceiling == 0 || payloadBytes <= ceiling / 8;
+        long ceilingBytes = MemoryCeiling.PROCESS.bytes();
+        return ceilingBytes == 0 || payloadBytes <= ceilingBytes / 8;
     }
 
     /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more.
@@ -483,54 +496,54 @@ public final class KeyMigrator implements AutoCloseable {
     private @Nullable String sendRestores(
             MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress) throws IOException {
         for (var item : items) {
-            if (item.payload != null) {
+            if (item.dumpPayload != null) {
                 item.mayExistAtTarget = true;
-                sendRestore(options, item, item.payload, target);
+                sendRestore(options, item, item.dumpPayload, target);
             }
         }
         String error = null;
         var outdatedCopies = new ArrayList<Item>();
         for (var item : items) {
-            var refused = item.payload == null ? null : keepFirstError(null, target.readReply());
+            var targetError = item.dumpPayload == null ? null : keepFirstError(null, target.readReply());
             item.mayExistAtTarget = false;
-            error = error == null ? refused : error;
-            if (item.payload != null && refused == null) {
+            error = error == null ? targetError : error;
+            if (item.dumpPayload != null && targetError == null) {
                 item.isAcceptedByTarget = true;
-            } else if (item.payload != null && options.isReplace()) {
-                item.abandonTargetCopy();
+            } else if (item.dumpPayload != null && options.replacesTargetKeys()) {
+                item.leaveCopyAtTarget();
             } else if (item.isAcceptedByTarget) {
                 outdatedCopies.add(item);
             }
         }
-        var refused = deleteCopies(target, outdatedCopies, progress);
-        return error == null ? refused : error;
+        var targetError = deleteCopiesAtTarget(target, outdatedCopies, progress);
+        return error == null ? targetError : error;
     }
 
     /// Deletes the copies of keys that stay here. With REPLACE, a copy may be the only one: the other server may
     /// be this node, or may send the same key here. So it is left, as in Redis.
     private void rollBackCopies(MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
-        if (options.isReplace()) {
-            items.forEach(Item::abandonTargetCopy);
+        if (options.replacesTargetKeys()) {
+            items.forEach(Item::leaveCopyAtTarget);
         } else {
-            deleteCopies(target, items, progress);
+            deleteCopiesAtTarget(target, items, progress);
         }
     }
 
     /// Deletes the copies on the other server, because this node keeps the keys or because they no longer exist.
-    private @Nullable String deleteCopies(MigrationTarget target, List<Item> items, Progress progress)
+    private @Nullable String deleteCopiesAtTarget(MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
         var copies = items.stream().filter(item -> item.isAcceptedByTarget).toList();
-        if (mayHaveNewOwner(progress)) {
-            copies.forEach(Item::abandonTargetCopy);
+        if (maySlotHaveNewOwner(progress)) {
+            copies.forEach(Item::leaveCopyAtTarget);
             return null;
         }
         boolean isCluster = servingState.hasRestriction(ServingState.CLUSTER_MODE);
         for (var item : copies) {
             if (isCluster) {
-                target.send(List.of(ASKING));
+                target.sendCommand(List.of(ASKING));
             }
-            target.send(List.of(DEL, item.key));
+            target.sendCommand(List.of(DEL, item.key));
         }
         String error = null;
         for (var item : copies) {
@@ -547,8 +560,8 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Whether another master or a migration of the whole slot may have moved the same keys since this migration
     /// began. The other server may then have the only copies.
-    private boolean mayHaveNewOwner(Progress progress) {
-        return servingState.masterGeneration() != progress.masterGeneration
+    private boolean maySlotHaveNewOwner(Progress progress) {
+        return servingState.masterGeneration() != progress.masterGenerationAtStart
                 || (progress.wasSlotOwnedAtStart && !servingState.slotMap().isServed(progress.slot))
                 || servingState.hasRestriction(
                         ServingState.REPLICA | ServingState.LEASE_EXPIRED | ServingState.NO_QUORUM);
@@ -557,21 +570,24 @@ public final class KeyMigrator implements AutoCloseable {
     private void sendRestore(MigrateOptions options, Item item, ByteBuf payload, MigrationTarget target)
             throws IOException {
         boolean isCluster = servingState.hasRestriction(ServingState.CLUSTER_MODE);
-        var before = List.of(
+        var leadingArguments = List.of(
                 isCluster ? RESTORE_ASKING : RESTORE,
                 item.key,
                 bytes(Long.toString(item.ttlMs < 0 ? 0 : Math.max(1, item.ttlMs))));
-        target.send(before, payload, options.isReplace() || item.isAcceptedByTarget ? List.of(REPLACE) : List.of());
+        target.sendCommand(
+                leadingArguments,
+                payload,
+                options.replacesTargetKeys() || item.isAcceptedByTarget ? List.of(REPLACE) : List.of());
     }
 
     /// Deletes the keys that were sent; returns false if one of them has changed meanwhile.
     private static boolean deleteIfUnchanged(InternalClient client, MigrateOptions options, List<Item> items)
             throws Refused, InterruptedException {
-        runLocalCommand(client, options.database(), MULTI);
+        runLocalCommand(client, options.sourceDatabase(), MULTI);
         for (var item : items) {
-            runLocalCommand(client, options.database(), DEL, item.key);
+            runLocalCommand(client, options.sourceDatabase(), DEL, item.key);
         }
-        var reply = runLocalCommand(client, options.database(), EXEC);
+        var reply = runLocalCommand(client, options.sourceDatabase(), EXEC);
         return !isNil(reply);
     }
 
@@ -608,9 +624,9 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Closes connections that were not used for some time. Called periodically.
     public void closeIdleConnections() {
-        long now = System.nanoTime();
+        long nowNs = System.nanoTime();
         idleConnections.forEach((address, target) -> {
-            if (now - target.lastUsedAtNs() > CONNECTION_IDLE_NS_MAX) {
+            if (nowNs - target.lastUsedAtNs() > CONNECTION_IDLE_NS_MAX) {
                 closeIfIdle(address, target);
             }
         });
@@ -619,7 +635,7 @@ public final class KeyMigrator implements AutoCloseable {
     private void closeIfIdle(HostAndPort address, MigrationTarget target) {
         if (idleConnections.remove(address, target)) {
             target.close();
-            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
+            idleConnectionHeapAccount.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
         }
     }
 
@@ -629,7 +645,7 @@ public final class KeyMigrator implements AutoCloseable {
 
     @Override
     public void close() {
-        keysInDoubt.close();
+        uncertainCopyCleaner.close();
         idleConnections.forEach(this::closeIfIdle);
     }
 }

@@ -14,50 +14,50 @@ import java.util.stream.Stream;
 final class KeySelection implements SnapshotSink {
 
     /// A key with a longer name is never omitted, because the names are kept in the heap.
-    private static final int NAME_BYTES_MAX = 1 << 10;
+    private static final int POSTPONED_KEY_BYTES_MAX = 1 << 10;
 
     private static final int SMALL_VALUE_BYTES_MAX = 1 << 20;
 
-    private final long keyHashMin;
+    private final long resumeAtKeyHash;
     private final MigrationBuffer buffer;
     private final List<byte[]> postponedKeys = new ArrayList<>();
     private final List<byte[]> largeKeys = new ArrayList<>();
 
-    /// @param keyHashMin keys with a lower hash, unsigned, are skipped, because they were selected before
-    KeySelection(long keyHashMin, MigrationBuffer buffer) {
-        this.keyHashMin = keyHashMin;
+    /// @param resumeAtKeyHash keys with a lower hash, unsigned, are skipped, because they were selected before
+    KeySelection(long resumeAtKeyHash, MigrationBuffer buffer) {
+        this.resumeAtKeyHash = resumeAtKeyHash;
         this.buffer = buffer;
     }
 
     @Override
-    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        if (isNotYetSelected(key) && !omitIfNeeded(key, value.length() > SMALL_VALUE_BYTES_MAX)) {
-            buffer.onString(database, key, value, expiresAtMs, mark);
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int accessMark) {
+        if (isNotYetSelected(key) && !postponeIfLargeOrBufferFull(key, value.length() > SMALL_VALUE_BYTES_MAX)) {
+            buffer.onString(database, key, value, expiresAtMs, accessMark);
         }
     }
 
     @Override
-    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        if (isNotYetSelected(key) && !omitIfNeeded(key, value.isLargerThan(SMALL_VALUE_BYTES_MAX))) {
-            buffer.onCollection(database, key, value, expiresAtMs, mark);
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int accessMark) {
+        if (isNotYetSelected(key) && !postponeIfLargeOrBufferFull(key, value.isLargerThan(SMALL_VALUE_BYTES_MAX))) {
+            buffer.onCollection(database, key, value, expiresAtMs, accessMark);
         }
     }
 
     private boolean isNotYetSelected(Slice key) {
-        return keyHashMin == 0 || Long.compareUnsigned(key.hash(), keyHashMin) >= 0;
+        return resumeAtKeyHash == 0 || Long.compareUnsigned(key.hash(), resumeAtKeyHash) >= 0;
     }
 
-    private boolean omitIfNeeded(Slice key, boolean isLarge) {
-        boolean omits = (isLarge || buffer.isFull()) && key.length() <= NAME_BYTES_MAX;
-        if (omits) {
+    private boolean postponeIfLargeOrBufferFull(Slice key, boolean isLarge) {
+        boolean isPostponed = (isLarge || buffer.shouldEndBatch()) && key.length() <= POSTPONED_KEY_BYTES_MAX;
+        if (isPostponed) {
             (isLarge ? largeKeys : postponedKeys).add(key.toBytes());
         }
-        return omits;
+        return isPostponed;
     }
 
     @Override
-    public boolean isFull() {
-        return buffer.isFull() || !largeKeys.isEmpty();
+    public boolean shouldEndBatch() {
+        return buffer.shouldEndBatch() || !largeKeys.isEmpty();
     }
 
     /// The keys with small values for which the buffer had no room.
@@ -71,7 +71,7 @@ final class KeySelection implements SnapshotSink {
     }
 
     /// All keys that were not added to the buffer.
-    List<byte[]> omittedKeys() {
+    List<byte[]> keysNotYetBuffered() {
         return Stream.concat(postponedKeys.stream(), largeKeys.stream()).toList();
     }
 }

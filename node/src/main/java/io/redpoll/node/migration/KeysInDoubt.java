@@ -41,25 +41,25 @@ final class KeysInDoubt implements AutoCloseable {
 
     private final ServingState servingState;
     private final KeysInTransit keysInTransit;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount();
     private volatile boolean isClosed;
 
-    KeysInDoubt(ServingState servingState, KeysInTransit keysInTransit, PeerChannels peers) {
+    KeysInDoubt(ServingState servingState, KeysInTransit keysInTransit, PeerChannels peerChannels) {
         this.servingState = servingState;
         this.keysInTransit = keysInTransit;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
     }
 
     /// Marks a key in transit as in doubt. [#deleteCopiesInBackground] must follow.
     ///
     /// @return false if its slot is not leaving this node, so that no client is redirected to the copy
-    boolean addIfSlotIsLeaving(byte[] key) {
-        boolean isLeaving = outgoingMoveOf(HashSlot.of(key)) != null;
-        if (isLeaving) {
-            keysInTransit.markInDoubt(SlotReceiver.DATABASE, key);
+    boolean markInDoubtIfSlotIsMigrating(byte[] key) {
+        boolean isSlotMigrating = outgoingMoveOf(HashSlot.of(key)) != null;
+        if (isSlotMigrating) {
+            keysInTransit.markInDoubt(SlotReceiver.CLUSTER_DATABASE, key);
         }
-        return isLeaving;
+        return isSlotMigrating;
     }
 
     /// Deletes the copies in the background.
@@ -67,40 +67,41 @@ final class KeysInDoubt implements AutoCloseable {
     /// @param keys added keys, all of one slot
     /// @param connection the connection over which they were sent; this object closes it
     void deleteCopiesInBackground(List<byte[]> keys, MigrationTarget connection) {
-        var move = outgoingMoveOf(HashSlot.of(keys.getFirst()));
-        long bytes = MigrationTarget.HEAP_BYTES_PER_CONNECTION
+        var slotMove = outgoingMoveOf(HashSlot.of(keys.getFirst()));
+        long heapBytes = MigrationTarget.HEAP_BYTES_PER_CONNECTION
                 + keys.stream()
                         .mapToLong(key -> KEY_OVERHEAD_BYTES + 2L * key.length)
                         .sum();
-        heapAccount.forceCharge(bytes); // above the limit, the next MIGRATE is refused
+        heapAccount.forceCharge(heapBytes); // above the limit, the next MIGRATE is refused
         Thread.ofVirtual().name("keys in doubt").start(() -> {
             try (connection) {
-                if (move != null) {
-                    deleteCopiesUntilDone(move, keys, connection);
+                if (slotMove != null) {
+                    deleteCopiesUntilDone(slotMove, keys, connection);
                 }
             } catch (InterruptedException closing) {
                 Thread.currentThread().interrupt();
             } finally {
-                heapAccount.release(bytes);
-                keys.forEach(key -> keysInTransit.remove(SlotReceiver.DATABASE, key));
+                heapAccount.release(heapBytes);
+                keys.forEach(key -> keysInTransit.remove(SlotReceiver.CLUSTER_DATABASE, key));
             }
         });
     }
 
     private void deleteCopiesUntilDone(SlotMove move, List<byte[]> keys, MigrationTarget connection)
             throws InterruptedException {
-        var receiver = targetMasterOf(move);
-        while (isStillMigrationTarget(receiver, move) && !connection.awaitPeerClose(CHECK_INTERVAL_MS)) {
+        var originalTarget = targetMasterOf(move);
+        while (isStillMigrationTarget(originalTarget, move)
+                && !connection.shutDownAndAwaitPeerClose(CHECK_INTERVAL_MS)) {
             Thread.sleep(1); // a server that keeps sending would otherwise keep the carrier of this virtual thread
         }
-        boolean isLogged = false;
+        boolean hasLoggedFailure = false;
         for (var target = targetMasterOf(move); target != null; target = targetMasterOf(move)) {
             var refusal = requestDeletion(target, move, keys);
             if (refusal.isEmpty()) {
                 return;
             }
-            if (!isLogged) {
-                isLogged = true;
+            if (!hasLoggedFailure) {
+                hasLoggedFailure = true;
                 LOG.log(
                         Level.WARNING,
                         "Slot {0} cannot finish moving until the target has deleted {1} keys of a failed MIGRATE: {2}",
@@ -116,18 +117,18 @@ final class KeysInDoubt implements AutoCloseable {
 
     /// Returns why the copies may still exist; empty if they are deleted.
     private String requestDeletion(NodeEntry target, SlotMove move, List<byte[]> keys) throws InterruptedException {
-        var slots = servingState.slotMap();
-        var source = slots.shard(move.getSource());
-        if (source == null || !slots.isMaster()) {
+        var slotMap = servingState.slotMap();
+        var sourceShard = slotMap.shard(move.getSource());
+        if (sourceShard == null || !slotMap.isMaster()) {
             return "this node is no longer the master";
         }
-        var channel = peers.builderFor(target).build();
+        var channel = peerChannels.builderFor(target).build();
         try {
             var reply = SlotReceiverGrpc.newFutureStub(channel)
                     .deleteCopies(DeleteCopiesRequest.newBuilder()
                             .setSlot(move.getSlot())
                             .setMoveBegan(move.getBegan())
-                            .setSourceEpoch(source.getEpoch())
+                            .setSourceEpoch(sourceShard.getEpoch())
                             .addAllKeys(keys.stream().map(ByteString::copyFrom).toList())
                             .build());
             while (isStillMigrationTarget(target, move)) {
@@ -146,23 +147,27 @@ final class KeysInDoubt implements AutoCloseable {
     }
 
     private boolean isStillMigrationTarget(@Nullable NodeEntry node, SlotMove move) {
-        var now = targetMasterOf(move);
+        var currentTarget = targetMasterOf(move);
         return node != null
-                && now != null
-                && now.getId().equals(node.getId())
-                && now.getHost().equals(node.getHost());
+                && currentTarget != null
+                && currentTarget.getId().equals(node.getId())
+                && currentTarget.getHost().equals(node.getHost());
     }
 
     /// The master that gets the slot; null if this node does not take part in the move any more.
     private @Nullable NodeEntry targetMasterOf(SlotMove move) {
-        var slots = servingState.slotMap();
-        var shard = slots.shard(move.getTarget());
-        return shard == null || isClosed || !move.equals(outgoingMoveOf(move.getSlot())) ? null : slots.masterOf(shard);
+        var slotMap = servingState.slotMap();
+        var shard = slotMap.shard(move.getTarget());
+        return shard == null || isClosed || !move.equals(outgoingMoveOf(move.getSlot()))
+                ? null
+                : slotMap.masterOf(shard);
     }
 
     private @Nullable SlotMove outgoingMoveOf(int slot) {
-        var slots = servingState.slotMap();
-        return slots.isMaster() && slots.stateOf(slot) == SlotState.MIGRATING ? slots.moveOfSlot(slot) : null;
+        var slotMap = servingState.slotMap();
+        return slotMap.isMaster() && slotMap.stateOf(slot) == SlotState.MIGRATING
+                ? slotMap.ongoingMoveOfSlot(slot)
+                : null;
     }
 
     @Override

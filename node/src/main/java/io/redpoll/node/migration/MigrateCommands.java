@@ -25,7 +25,7 @@ import java.util.logging.Logger;
 /// MIGRATE, which moves keys to another server.
 public final class MigrateCommands implements Family {
     private static final Logger LOG = Logger.getLogger(MigrateCommands.class.getName());
-    private static final int KEY_INDEX = 3;
+    private static final int KEY_ARGUMENT_INDEX = 3;
     private static final int FIRST_OPTION_INDEX = 6;
     private static final int PORT_MAX = 65_535;
     private static final long DEFAULT_TIMEOUT_MS = 1000;
@@ -34,7 +34,7 @@ public final class MigrateCommands implements Family {
     private static final long TIMEOUT_MS_MAX = TimeUnit.MINUTES.toMillis(5);
 
     /// The approximate heap memory of a migration, without the names of its keys.
-    private static final int MIGRATION_HEAP_BYTES = 256 << 10;
+    private static final int HEAP_BYTES_PER_MIGRATION = 256 << 10;
 
     private final KeyMigrator keyMigrator;
     private final LongSupplier masterGeneration;
@@ -66,7 +66,7 @@ public final class MigrateCommands implements Family {
     ///
     /// Other clients need not wait: a key that they change before it is deleted is sent again.
     void migrate(Call call) {
-        long bytes = MIGRATION_HEAP_BYTES + call.requireArgumentsFitHeap(1);
+        long heapBytes = HEAP_BYTES_PER_MIGRATION + call.requireArgumentsFitHeap(1);
         var options = parseOptions(call);
         if (!call.mayBlockSession()) {
             throw CommandException.error("MIGRATE is not allowed in transactions and scripts");
@@ -75,20 +75,20 @@ public final class MigrateCommands implements Family {
             call.reply().simple("NOKEY");
             return;
         }
-        if (!heapAccount.tryCharge(bytes)) {
+        if (!heapAccount.tryCharge(heapBytes)) {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
-        long masterPeriodAtStart = masterGeneration.getAsLong();
+        long masterGenerationAtStart = masterGeneration.getAsLong();
         session.beginWait(() -> {});
         MigrationThreads.POOL.execute(() -> {
             var outcome = runMigration(options);
             session.connection().execute(() -> {
-                heapAccount.release(bytes);
+                heapAccount.release(heapBytes);
                 session.replyDependencies()
-                        .noteLastWritePosition(
-                                Math.max(session.replyDependencies().lastWritePosition(), outcome.writtenPosition()));
-                session.replyDependencies().noteDataRead(masterPeriodAtStart);
+                        .noteLastWritePosition(Math.max(
+                                session.replyDependencies().lastWritePosition(), outcome.lastWriteJournalPosition()));
+                session.replyDependencies().noteDataRead(masterGenerationAtStart);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
                         reply.simple(outcome.anyKeyExisted() ? "OK" : "NOKEY");
@@ -111,12 +111,12 @@ public final class MigrateCommands implements Family {
 
     /// Finds the keys of MIGRATE: the key argument or, if that is empty, the arguments after KEYS.
     private static boolean findMigrateKeys(Arguments call, KeyPositions into) {
-        int word = indexOfKeysOption(call);
-        if (!call.at(KEY_INDEX).isEmpty()) {
-            into.add(KEY_INDEX, KeyAccess.TAKES);
+        int keysOptionIndex = indexOfKeysOption(call);
+        if (!call.at(KEY_ARGUMENT_INDEX).isEmpty()) {
+            into.add(KEY_ARGUMENT_INDEX, KeyAccess.TAKES);
             return true;
         }
-        for (int i = word + 1; word > 0 && i < call.count(); i++) {
+        for (int i = keysOptionIndex + 1; keysOptionIndex > 0 && i < call.count(); i++) {
             into.add(i, KeyAccess.TAKES);
         }
         return true;
@@ -148,26 +148,26 @@ public final class MigrateCommands implements Family {
     }
 
     private static KeyMigrator.MigrateOptions parseOptions(Call call) {
-        boolean copy = false;
-        boolean replace = false;
+        boolean keepsSourceKeys = false;
+        boolean replacesTargetKeys = false;
         List<byte[]> credentials = List.of();
-        var keys = new ArrayList<>(List.of(call.at(KEY_INDEX).toBytes()));
+        var keys = new ArrayList<>(List.of(call.at(KEY_ARGUMENT_INDEX).toBytes()));
         for (int i = FIRST_OPTION_INDEX; i < call.count(); i++) {
             var word = call.at(i);
-            int more = call.count() - 1 - i;
+            int remainingArgumentCount = call.count() - 1 - i;
             if (word.is("COPY")) {
-                copy = true;
+                keepsSourceKeys = true;
             } else if (word.is("REPLACE")) {
-                replace = true;
-            } else if (word.is("AUTH") && more >= 1) {
+                replacesTargetKeys = true;
+            } else if (word.is("AUTH") && remainingArgumentCount >= 1) {
                 call.markSecret(i + 1);
                 credentials = List.of(call.at(++i).toBytes());
-            } else if (word.is("AUTH2") && more >= 2) {
+            } else if (word.is("AUTH2") && remainingArgumentCount >= 2) {
                 call.markSecret(i + 1);
                 call.markSecret(i + 2);
                 credentials = List.of(call.at(++i).toBytes(), call.at(++i).toBytes());
             } else if (word.is("KEYS")) {
-                if (!call.at(KEY_INDEX).isEmpty()) {
+                if (!call.at(KEY_ARGUMENT_INDEX).isEmpty()) {
                     throw CommandException.error(
                             "When using MIGRATE KEYS option, the key argument must be set to the empty string");
                 }
@@ -180,7 +180,7 @@ public final class MigrateCommands implements Family {
             }
         }
         long timeoutMs = call.longAt(5);
-        int database = call.intAt(4);
+        int targetDatabase = call.intAt(4);
         var host = new String(call.at(1).toBytes(), StandardCharsets.UTF_8);
         long port = call.at(2).isLong() ? call.at(2).toLong() : 0;
         if (port <= 0 || port > PORT_MAX) {
@@ -189,10 +189,10 @@ public final class MigrateCommands implements Family {
         return new KeyMigrator.MigrateOptions(
                 new HostAndPort(host, (int) port),
                 call.session().db(),
-                database,
+                targetDatabase,
                 timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : Math.min(timeoutMs, TIMEOUT_MS_MAX),
-                copy,
-                replace,
+                keepsSourceKeys,
+                replacesTargetKeys,
                 credentials,
                 List.copyOf(keys));
     }

@@ -23,87 +23,89 @@ import org.jspecify.annotations.Nullable;
 /// [UncheckedIOException] if there is no memory for them.
 final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
-    private static final int PIECE_BYTES = 256 << 10;
+    private static final int CHUNK_BYTES = 256 << 10;
 
     /// This many pieces are always allowed, so that slots can move away from a node that is short of memory.
-    private static final int ALWAYS_ALLOWED_PIECES = 16;
+    private static final int CHUNKS_WITHOUT_MEMORY_CHECK = 16;
 
     /// The limit if there is no ceiling. Commands repeat their key, so they may be far larger than their value.
-    private static final long BYTES_MAX =
+    private static final long BUFFERED_BYTES_MAX =
             Math.max(Integer.MAX_VALUE, ProcessMemoryLimit.ofProcessOrMachine().limitBytes() / 3);
 
-    private final RespWriter currentPiece = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-    private final KeyCommandWriter keyCommandWriter = new KeyCommandWriter(currentPiece, this::endPieceIfFull);
-    private final Queue<ByteBuf> fullPieces = new ArrayDeque<>();
-    private final MemoryCeiling ceiling;
+    private final RespWriter currentChunk = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+    private final KeyCommandWriter keyCommandWriter = new KeyCommandWriter(currentChunk, this::endChunkIfFull);
+    private final Queue<ByteBuf> fullChunks = new ArrayDeque<>();
+    private final MemoryCeiling memoryCeiling;
     private final MemoryReservation memoryReservation;
-    private long addedBytes;
-    private long fullPieceBytes;
+    private long forwardedCommandBytes;
+    private long fullChunkBytes;
 
-    MigrationBuffer(MemoryCeiling ceiling) {
-        this.ceiling = ceiling;
-        this.memoryReservation = new MemoryReservation(ceiling);
-        currentPiece.setGrowthCheck(bytes -> requireRoom(bytes - currentPiece.size()));
+    MigrationBuffer(MemoryCeiling memoryCeiling) {
+        this.memoryCeiling = memoryCeiling;
+        this.memoryReservation = new MemoryReservation(memoryCeiling);
+        currentChunk.setGrowthCheck(bytes -> requireRoom(bytes - currentChunk.size()));
     }
 
     /// Adds a command in RESP.
     void addCommand(long address, int length) {
-        currentPiece.raw(address, length);
-        addedBytes += length;
-        endPieceIfFull();
+        currentChunk.raw(address, length);
+        forwardedCommandBytes += length;
+        endChunkIfFull();
     }
 
     /// The bytes of all calls of [#addCommand(long, int)].
-    long addedBytes() {
-        return addedBytes;
+    long forwardedCommandBytes() {
+        return forwardedCommandBytes;
     }
 
     /// Adds an UNLINK, which deletes the target's copy of a key before the key is sent again.
-    void addUnlink(byte[] name) {
-        currentPiece.array(2);
-        currentPiece.bulk(UNLINK);
-        currentPiece.bulk(name);
+    void addUnlink(byte[] keyName) {
+        currentChunk.array(2);
+        currentChunk.bulk(UNLINK);
+        currentChunk.bulk(keyName);
     }
 
     @Override
-    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        keyCommandWriter.onString(database, key, value, expiresAtMs, mark);
-        endPieceIfFull();
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int accessMark) {
+        keyCommandWriter.onString(database, key, value, expiresAtMs, accessMark);
+        endChunkIfFull();
     }
 
     @Override
-    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        keyCommandWriter.onCollection(database, key, value, expiresAtMs, mark);
-        endPieceIfFull();
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int accessMark) {
+        keyCommandWriter.onCollection(database, key, value, expiresAtMs, accessMark);
+        endChunkIfFull();
     }
 
     /// Begins to add a large value in parts, each of which fills the buffer.
     PartialCopy beginPartialCopy(Slice key, Access access) {
-        return new PartialCopy(key, access, PIECE_BYTES, currentPiece, this::endPieceIfFull);
+        return new PartialCopy(key, access, CHUNK_BYTES, currentChunk, this::endChunkIfFull);
     }
 
-    private void endPieceIfFull() {
-        if (currentPiece.size() >= PIECE_BYTES) {
-            fullPieceBytes += currentPiece.size();
-            fullPieces.add(currentPiece.takeBuffer());
-            requireRoom(PIECE_BYTES);
-            currentPiece.reserve(
-                    PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
+    private void endChunkIfFull() {
+        if (currentChunk.size() >= CHUNK_BYTES) {
+            fullChunkBytes += currentChunk.size();
+            fullChunks.add(currentChunk.takeBuffer());
+            requireRoom(CHUNK_BYTES);
+            currentChunk.reserve(
+                    CHUNK_BYTES + CHUNK_BYTES / 4); // so that it need not grow, unless its last command is large
         }
     }
 
     /// Whether the commands for a value of this size are likely to fit. They are often larger than the value.
     boolean hasRoom(long valueBytes) {
-        long bytes = 3 * valueBytes + PIECE_BYTES;
-        return fullPieceBytes + bytes <= BYTES_MAX && !ceiling.isNearCeiling() && bytes <= ceiling.availableBytes();
+        long bytes = 3 * valueBytes + CHUNK_BYTES;
+        return fullChunkBytes + bytes <= BUFFERED_BYTES_MAX
+                && !memoryCeiling.isNearCeiling()
+                && bytes <= memoryCeiling.availableBytes();
     }
 
     private void requireRoom(long bytes) {
         memoryReservation.close();
-        if ((fullPieceBytes + bytes) / PIECE_BYTES > ALWAYS_ALLOWED_PIECES
-                && (fullPieceBytes > BYTES_MAX
-                        || ceiling.isNearCeiling()
-                        || bytes > ceiling.availableBytes()
+        if ((fullChunkBytes + bytes) / CHUNK_BYTES > CHUNKS_WITHOUT_MEMORY_CHECK
+                && (fullChunkBytes > BUFFERED_BYTES_MAX
+                        || memoryCeiling.isNearCeiling()
+                        || bytes > memoryCeiling.availableBytes()
                         || !memoryReservation.tryGrowTo(bytes))) {
             var reason = "not enough memory to copy a large value";
             throw new UncheckedIOException(reason, new IOException(reason));
@@ -111,26 +113,26 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     }
 
     @Override
-    public boolean isFull() {
-        return !fullPieces.isEmpty();
+    public boolean shouldEndBatch() {
+        return !fullChunks.isEmpty();
     }
 
     /// Returns the next piece, which the caller must release; null if there is none.
     @Nullable
-    ByteBuf takePiece() {
+    ByteBuf takeNextChunk() {
         memoryReservation.close();
-        var piece = fullPieces.poll();
-        if (piece == null) {
-            return currentPiece.takeBuffer();
+        var chunk = fullChunks.poll();
+        if (chunk == null) {
+            return currentChunk.takeBuffer();
         }
-        fullPieceBytes -= piece.readableBytes();
-        return piece;
+        fullChunkBytes -= chunk.readableBytes();
+        return chunk;
     }
 
     @Override
     public void close() {
-        for (var piece = takePiece(); piece != null; piece = takePiece()) {
-            piece.release();
+        for (var chunk = takeNextChunk(); chunk != null; chunk = takeNextChunk()) {
+            chunk.release();
         }
     }
 }

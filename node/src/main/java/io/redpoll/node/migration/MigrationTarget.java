@@ -30,9 +30,9 @@ final class MigrationTarget implements AutoCloseable {
 
     private static final int KEEP_ALIVE_PROBES = 127;
 
-    private static final int LINE_BYTES_MAX = 4096;
+    private static final int REPLY_LINE_BYTES_MAX = 4096;
     private static final int WRITE_CHUNK_BYTES = 1 << 20;
-    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(8 << 10, 64 << 10);
+    private static final RespClient.Buffers CLIENT_BUFFER_SIZES = new RespClient.Buffers(8 << 10, 64 << 10);
 
     /// The connection below TLS, if there is TLS.
     private final Socket tcpSocket;
@@ -67,7 +67,7 @@ final class MigrationTarget implements AutoCloseable {
                     address,
                     (int) timeoutMs,
                     tls::encryptIfConfigured,
-                    BUFFERS);
+                    CLIENT_BUFFER_SIZES);
             return new MigrationTarget(socket, client, timeoutMs, timer);
         } catch (IOException e) {
             socket.close();
@@ -85,8 +85,8 @@ final class MigrationTarget implements AutoCloseable {
         return selectedDatabase;
     }
 
-    void setSelectedDatabase(int chosen) {
-        selectedDatabase = chosen;
+    void setSelectedDatabase(int database) {
+        selectedDatabase = database;
     }
 
     /// Whether the last step was a read.
@@ -103,13 +103,13 @@ final class MigrationTarget implements AutoCloseable {
     }
 
     /// Sends a command, at the latest with the next [#readReply()].
-    void send(List<byte[]> words) throws IOException {
+    void sendCommand(List<byte[]> words) throws IOException {
         wasLastOperationRead = false;
-        var guard = scheduleWriteTimeout();
+        var writeTimeoutTask = scheduleWriteTimeout();
         try {
             CommandEncoder.write(client.out(), words);
         } finally {
-            guard.cancel(false);
+            writeTimeoutTask.cancel(false);
         }
     }
 
@@ -117,24 +117,25 @@ final class MigrationTarget implements AutoCloseable {
     ///
     /// @param largeArgument the large argument, encoded as a bulk string with its length prefix; the caller keeps
     ///     ownership
-    void send(List<byte[]> argumentsBefore, ByteBuf largeArgument, List<byte[]> argumentsAfter) throws IOException {
+    void sendCommand(List<byte[]> argumentsBefore, ByteBuf largeArgument, List<byte[]> argumentsAfter)
+            throws IOException {
         wasLastOperationRead = false;
         var out = client.out();
-        int end = largeArgument.writerIndex();
-        for (int at = largeArgument.readerIndex(), length; at < end; at += length) {
-            length = Math.min(WRITE_CHUNK_BYTES, end - at);
-            var guard = scheduleWriteTimeout();
+        int endIndex = largeArgument.writerIndex();
+        for (int readIndex = largeArgument.readerIndex(), length; readIndex < endIndex; readIndex += length) {
+            length = Math.min(WRITE_CHUNK_BYTES, endIndex - readIndex);
+            var writeTimeoutTask = scheduleWriteTimeout();
             try {
-                if (at == largeArgument.readerIndex()) {
+                if (readIndex == largeArgument.readerIndex()) {
                     CommandEncoder.writeLine(out, "*" + (argumentsBefore.size() + 1 + argumentsAfter.size()));
                     CommandEncoder.writeArguments(out, argumentsBefore);
                 }
-                largeArgument.getBytes(at, out, length);
-                if (at + length == end) {
+                largeArgument.getBytes(readIndex, out, length);
+                if (readIndex + length == endIndex) {
                     CommandEncoder.writeArguments(out, argumentsAfter);
                 }
             } finally {
-                guard.cancel(false);
+                writeTimeoutTask.cancel(false);
             }
         }
     }
@@ -145,13 +146,13 @@ final class MigrationTarget implements AutoCloseable {
 
     /// The next reply, which is one line.
     String readReply() throws IOException {
-        var guard = scheduleWriteTimeout();
+        var writeTimeoutTask = scheduleWriteTimeout();
         try {
             client.out().flush();
             wasLastOperationRead = true;
-            return client.replyReader().readLine(LINE_BYTES_MAX);
+            return client.replyReader().readLine(REPLY_LINE_BYTES_MAX);
         } finally {
-            guard.cancel(false);
+            writeTimeoutTask.cancel(false);
         }
     }
 
@@ -168,11 +169,11 @@ final class MigrationTarget implements AutoCloseable {
     /// command that was sent. Replies are dropped.
     ///
     /// @return false if the connection is still open after this time, or after some replies
-    boolean awaitPeerClose(int milliseconds) {
+    boolean shutDownAndAwaitPeerClose(int waitMs) {
         shutdownOutput();
         try {
-            tcpSocket.setSoTimeout(milliseconds);
-            return tcpSocket.getInputStream().read(new byte[LINE_BYTES_MAX]) < 0;
+            tcpSocket.setSoTimeout(waitMs);
+            return tcpSocket.getInputStream().read(new byte[REPLY_LINE_BYTES_MAX]) < 0;
         } catch (SocketTimeoutException silent) {
             return false;
         } catch (IOException reset) {

@@ -18,30 +18,32 @@ final class OrphanedKeys {
     /// @param targetId the id of the target master
     /// @param keyCountBySlot the number of keys that it has in each slot; empty if it cannot say
     /// @return why the slots cannot be migrated atomically; empty if they can
-    static String refusalReason(BitSet requested, SlotMap slots, String targetId, List<Long> keyCountBySlot) {
-        var found = (BitSet) requested.clone();
-        found.andNot(slotsWithStaleCopies(slots, targetId));
-        for (int slot = found.nextSetBit(0); slot >= 0; slot = found.nextSetBit(slot + 1)) {
-            found.set(slot, slot < keyCountBySlot.size() && keyCountBySlot.get(slot) > 0);
+    static String refusalReason(BitSet requestedSlots, SlotMap slotMap, String targetId, List<Long> keyCountBySlot) {
+        var slotsWithOrphanedKeys = (BitSet) requestedSlots.clone();
+        slotsWithOrphanedKeys.andNot(slotsWithStaleCopies(slotMap, targetId));
+        for (int slot = slotsWithOrphanedKeys.nextSetBit(0);
+                slot >= 0;
+                slot = slotsWithOrphanedKeys.nextSetBit(slot + 1)) {
+            slotsWithOrphanedKeys.set(slot, slot < keyCountBySlot.size() && keyCountBySlot.get(slot) > 0);
         }
-        return found.isEmpty()
+        return slotsWithOrphanedKeys.isEmpty()
                 ? ""
-                : "the target has keys in slots " + SlotRanges.format(SlotRanges.fromBitSet(found))
+                : "the target has keys in slots " + SlotRanges.format(SlotRanges.fromBitSet(slotsWithOrphanedKeys))
                         + " that exist nowhere else, because a move key by key was interrupted. To finish it, use"
-                        + " CLUSTER SETSLOT " + found.nextSetBit(0) + " MIGRATING " + targetId
+                        + " CLUSTER SETSLOT " + slotsWithOrphanedKeys.nextSetBit(0) + " MIGRATING " + targetId
                         + " and then cluster-cli rebalance";
     }
 
     /// The slots in which the target has only copies that it will delete.
-    private static BitSet slotsWithStaleCopies(SlotMap slots, String target) {
-        var old = new BitSet();
-        var shard = slots.shardOfNode(target);
+    private static BitSet slotsWithStaleCopies(SlotMap slotMap, String targetNodeId) {
+        var staleSlots = new BitSet();
+        var shard = slotMap.shardOfNode(targetNodeId);
         if (shard != null) {
-            old.or(SlotRanges.of(shard.getMovedAwayList()));
-            slots.clusterMap().getTransfersList().stream()
-                    .filter(interrupted -> interrupted.getTarget().equals(shard.getId()))
-                    .forEach(interrupted -> old.or(SlotRanges.of(interrupted.getSlotsList())));
+            staleSlots.or(SlotRanges.of(shard.getMovedAwayList()));
+            slotMap.clusterMap().getTransfersList().stream()
+                    .filter(transfer -> transfer.getTarget().equals(shard.getId()))
+                    .forEach(transfer -> staleSlots.or(SlotRanges.of(transfer.getSlotsList())));
         }
-        return old;
+        return staleSlots;
     }
 }

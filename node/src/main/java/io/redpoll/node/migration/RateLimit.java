@@ -12,7 +12,7 @@ final class RateLimit {
     private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// The longest sleep, so that a cancelled migration ends soon.
-    private static final long WAIT_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long CANCEL_CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final long bytesPerSecond;
     private final MonotonicClock clock;
@@ -29,20 +29,20 @@ final class RateLimit {
     /// Waits until these bytes may be sent. Bandwidth that was not used earlier is lost.
     ///
     /// @param isCancelled ends the wait early
-    void acquire(long bytes, BooleanSupplier isCancelled) throws InterruptedException {
+    void awaitPermitToSend(long bytes, BooleanSupplier isCancelled) throws InterruptedException {
         if (bytesPerSecond == UNLIMITED) {
             return;
         }
-        for (long leftNs = nextSendAtNs - clock.nowNs();
-                leftNs > 0 && !isCancelled.getAsBoolean();
-                leftNs = nextSendAtNs - clock.nowNs()) {
-            clock.parkNs(this, Math.min(leftNs, WAIT_NS_MAX));
+        for (long remainingWaitNs = nextSendAtNs - clock.nowNs();
+                remainingWaitNs > 0 && !isCancelled.getAsBoolean();
+                remainingWaitNs = nextSendAtNs - clock.nowNs()) {
+            clock.parkNs(this, Math.min(remainingWaitNs, CANCEL_CHECK_INTERVAL_NS));
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
         }
         long nowNs = clock.nowNs();
-        long fromNs = nextSendAtNs - nowNs > 0 ? nextSendAtNs : nowNs;
-        nextSendAtNs = fromNs + (long) ((double) bytes * SECOND_NS / bytesPerSecond);
+        long sendStartNs = nextSendAtNs - nowNs > 0 ? nextSendAtNs : nowNs;
+        nextSendAtNs = sendStartNs + (long) ((double) bytes * SECOND_NS / bytesPerSecond);
     }
 }

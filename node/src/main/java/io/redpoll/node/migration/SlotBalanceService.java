@@ -41,15 +41,14 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
     }
 
     @Override
-    public void loads(SlotLoadsRequest request, StreamObserver<SlotLoadsReply> replies) {
-        var requestedMode = configuredMode();
-        var reply =
-                SlotLoadsReply.newBuilder().setMode(requestedMode).setMigrating(migrations.hasUnfinishedMigration());
-        if (request.getAlways() || requestedMode != RebalanceMode.OFF) {
+    public void loads(SlotLoadsRequest request, StreamObserver<SlotLoadsReply> responseObserver) {
+        var mode = configuredMode();
+        var reply = SlotLoadsReply.newBuilder().setMode(mode).setMigrating(migrations.hasUnfinishedMigration());
+        if (request.getAlways() || mode != RebalanceMode.OFF) {
             addSlotLoads(reply);
         }
-        replies.onNext(reply.build());
-        replies.onCompleted();
+        responseObserver.onNext(reply.build());
+        responseObserver.onCompleted();
     }
 
     private RebalanceMode configuredMode() {
@@ -62,26 +61,26 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
 
     /// Runs for one call at a time, because a reply takes much heap, and may wait for the lock of a slot.
     private synchronized void addSlotLoads(SlotLoadsReply.Builder reply) {
-        var slots = servingState.slotMap();
+        var slotMap = servingState.slotMap();
         try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-                long keys = keyspace.keyCount(SlotReceiver.DATABASE, slot);
-                reply.addKeys(keys); // also for slots of other shards, because OrphanedKeys needs them
-                reply.addBytes(slots.belongsToOwnShard(slot) ? sizes.estimateBytes(slot) : 0);
+                long keyCount = keyspace.keyCount(SlotReceiver.CLUSTER_DATABASE, slot);
+                reply.addKeys(keyCount); // also for slots of other shards, because OrphanedKeys needs them
+                reply.addBytes(slotMap.belongsToOwnShard(slot) ? sizes.estimateBytes(slot) : 0);
             }
         }
         keyspace.evictionLimit().roomForMigratedDataBytes().ifPresent(reply::setRoomBytes);
         if (counters.isSlotCountingEnabled()) {
-            var cost = counters.sumSlotCounters();
+            var slotCounters = counters.sumSlotCounters();
             reply.setMeasuredUs(counters.slotCountingElapsedUs());
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-                reply.addProcessorUs(cost.durationUs(slot));
+                reply.addProcessorUs(slotCounters.durationUs(slot));
             }
         }
     }
 
     @Override
-    public void move(MoveSlotsRequest request, StreamObserver<MoveSlotsReply> replies) {
+    public void move(MoveSlotsRequest request, StreamObserver<MoveSlotsReply> responseObserver) {
         var reply = MoveSlotsReply.newBuilder();
         try {
             if (!request.getSlotsList().stream().allMatch(SlotRanges::isValid)) {
@@ -94,27 +93,27 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         } catch (CommandException refused) {
             reply.setRefusal(refused.messageWithoutCode());
         }
-        replies.onNext(reply.build());
-        replies.onCompleted();
+        responseObserver.onNext(reply.build());
+        responseObserver.onCompleted();
     }
 
     @Override
-    public void progress(MigrationRequest request, StreamObserver<MigrationProgress> replies) {
+    public void progress(MigrationRequest request, StreamObserver<MigrationProgress> responseObserver) {
         if (request.getCancel()) {
             migrations.cancel(request.getName());
         }
-        var found = migrations.migrationsNewestFirst().stream()
+        var matchingMigration = migrations.migrationsNewestFirst().stream()
                 .filter(each -> each.name.equals(request.getName()))
                 .findFirst();
         var reply = MigrationProgress.newBuilder();
-        found.ifPresent(migration -> reply.setState(
+        matchingMigration.ifPresent(migration -> reply.setState(
                         switch (migration.state()) {
                             case QUEUED, MOVING -> MigrationProgress.State.ACTIVE;
                             case SUCCESS -> MigrationProgress.State.DONE;
                             case FAILED, CANCELLED -> MigrationProgress.State.ENDED;
                         })
-                .setMessage(migration.message()));
-        replies.onNext(reply.build());
-        replies.onCompleted();
+                .setMessage(migration.statusMessage()));
+        responseObserver.onNext(reply.build());
+        responseObserver.onCompleted();
     }
 }

@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
 /// copied before it ran. If none was, the copy will include its effect. If only some were, the target could not repeat
 /// it, so these keys become *stale*, and must be copied again. A [PartialCopy] decides about the commands on its key.
 final class SlotChanges implements AutoCloseable {
-    private static final int BATCH_BYTES = 128 << 10;
+    private static final int JOURNAL_POLL_BYTES_MAX = 128 << 10;
     private static final long UNPUBLISHED_RECORD_WAIT_NS = 50_000;
 
     private static final int LAG_BYTES_MAX = 32 << 20;
 
     /// The heap limit for the names of stale keys.
-    private static final int STALE_KEY_BYTES_MAX = (int) Math.min(64 << 20, HeapBudget.MIGRATIONS.bytesMax());
+    private static final int RECOPY_KEY_BYTES_MAX = (int) Math.min(64 << 20, HeapBudget.MIGRATIONS.bytesMax());
 
     /// The approximate heap overhead of a key, in addition to its name.
     private static final int KEY_OVERHEAD_BYTES = 64;
@@ -50,21 +50,21 @@ final class SlotChanges implements AutoCloseable {
 
     private final Journal journal;
     private final Reader journalReader;
-    private final BitSet slots;
+    private final BitSet migratingSlots;
     private final CommandFinder commandFinder;
     private final RespReader parser = new RespReader(RespLimits.INTERNAL);
-    private final Requests requests = new Requests();
-    private final Request request = new Request();
+    private final Requests parsedCommands = new Requests();
+    private final Request currentCommand = new Request();
     private final KeyPositions keyPositions = new KeyPositions();
-    private final Queue<Part> pendingParts = new ArrayDeque<>();
+    private final Queue<Part> pendingCopyCheckpoints = new ArrayDeque<>();
     private final BitSet copiedSlots = new BitSet();
-    private final Set<byte[]> staleKeys = new TreeSet<>(Arrays::compareUnsigned);
-    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(STALE_KEY_BYTES_MAX);
+    private final Set<byte[]> keysToCopyAgain = new TreeSet<>(Arrays::compareUnsigned);
+    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(RECOPY_KEY_BYTES_MAX);
 
     /// The slot that is partly copied: its keys whose hash is below `copiedHashEnd`, unsigned.
     private int partlyCopiedSlot = -1;
 
-    private long copiedHashEnd;
+    private long copiedKeyHashLimit;
 
     /// The large value that is partly copied. Its key counts as stale until the copy is complete.
     private @Nullable PartialCopy partlyCopiedValue;
@@ -72,35 +72,36 @@ final class SlotChanges implements AutoCloseable {
     /// Starts at the end of the journal, and activates it.
     ///
     /// @throws IOException if the journal is being reset
-    SlotChanges(Journal journal, CommandTable commands, BitSet slots) throws IOException {
+    SlotChanges(Journal journal, CommandTable commands, BitSet migratingSlots) throws IOException {
         this.journal = journal;
-        this.slots = slots;
+        this.migratingSlots = migratingSlots;
         this.commandFinder = new CommandFinder(commands, true);
         journal.startRecording();
-        var opened = journal.openReader(journal.publishedEndPosition());
-        if (opened == null) {
+        var reader = journal.openReader(journal.publishedEndPosition());
+        if (reader == null) {
             throw new IOException("the data was replaced meanwhile");
         }
-        this.journalReader = opened;
+        this.journalReader = reader;
     }
 
     /// Notes that more keys of a slot were copied. The slot is still locked.
     ///
     /// @param nextHash where the keys begin that are not copied yet; 0 if the slot is complete
-    /// @param omitted keys before that which were not copied
-    void onSlotKeysCopied(int slot, long nextHash, List<byte[]> omitted) {
-        pendingParts.add(new Part(journal.end(), () -> {
+    /// @param keysNotYetCopied keys before that which were not copied
+    void onSlotKeysCopied(int slot, long nextHash, List<byte[]> keysNotYetCopied) {
+        pendingCopyCheckpoints.add(new Part(journal.end(), () -> {
             copiedSlots.set(slot, nextHash == 0);
             partlyCopiedSlot = slot;
-            copiedHashEnd = nextHash;
-            omitted.forEach(this::addStaleKey);
+            copiedKeyHashLimit = nextHash;
+            keysNotYetCopied.forEach(this::addKeyToCopyAgain);
         }));
     }
 
     /// Notes that a stale or omitted key was copied. Its slot is still locked.
     void onKeyCopied(byte[] key) {
-        pendingParts.add(new Part(
-                journal.end(), () -> heapAccount.release(staleKeys.remove(key) ? KEY_OVERHEAD_BYTES + key.length : 0)));
+        pendingCopyCheckpoints.add(new Part(
+                journal.end(),
+                () -> heapAccount.release(keysToCopyAgain.remove(key) ? KEY_OVERHEAD_BYTES + key.length : 0)));
     }
 
     /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
@@ -111,76 +112,84 @@ final class SlotChanges implements AutoCloseable {
         }
     }
 
-    private void addStaleKey(byte[] key) {
-        heapAccount.forceCharge(staleKeys.add(key) ? KEY_OVERHEAD_BYTES + key.length : 0);
+    private void addKeyToCopyAgain(byte[] key) {
+        heapAccount.forceCharge(keysToCopyAgain.add(key) ? KEY_OVERHEAD_BYTES + key.length : 0);
     }
 
     /// The keys that must be copied again, ordered by slot. Valid after [#readChanges] has returned false.
-    List<byte[]> staleKeys() {
-        return List.copyOf(staleKeys);
+    List<byte[]> keysToCopyAgain() {
+        return List.copyOf(keysToCopyAgain);
     }
 
-    boolean hasManyStaleKeys() {
-        return HeapBudget.MIGRATIONS.usedBytes() > STALE_KEY_BYTES_MAX / 2;
+    boolean hasManyKeysToCopyAgain() {
+        return HeapBudget.MIGRATIONS.usedBytes() > RECOPY_KEY_BYTES_MAX / 2;
     }
 
     /// Whether so much of the journal is unread that it should be read soon.
-    boolean isFarBehind() {
+    boolean isJournalReaderFarBehind() {
         return journal.end() - journalReader.endPosition() > LAG_BYTES_MAX;
     }
 
     /// Reads some records, and adds the commands that the target must run.
     ///
-    /// @param end the end of the journal at some moment after the last part was copied
-    /// @return false if all records before `end` were read already
+    /// @param endPosition the end of the journal at some moment after the last part was copied
+    /// @return false if all records before `endPosition` were read already
     /// @throws IOException if the copy must begin again
-    boolean readChanges(long end, MigrationBuffer into) throws IOException {
-        if (journalReader.endPosition() >= end) {
-            applyPartsUpTo(end);
+    boolean readChanges(long endPosition, MigrationBuffer into) throws IOException {
+        if (journalReader.endPosition() >= endPosition) {
+            applyCopyCheckpointsUpTo(endPosition);
             return false;
         }
-        if (!journalReader.pollFrames(BATCH_BYTES)) {
+        if (!journalReader.pollFrames(JOURNAL_POLL_BYTES_MAX)) {
             if (journalReader.hasLostPosition()) {
                 throw new IOException("clients write faster than the copy is sent");
             }
             LockSupport.parkNanos(UNPUBLISHED_RECORD_WAIT_NS); // another thread is writing the next record
             return true;
         }
-        for (int at = 0; at < journalReader.polledBytes(); at += Frame.totalBytes(journalReader.polledAddress() + at)) {
-            long frame = journalReader.polledAddress() + at;
-            boolean isCommand = (Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0;
-            if (isCommand && (Frame.slot(frame) == Frame.NO_SLOT || slots.get(Frame.slot(frame)))) {
-                applyPartsUpTo(journalReader.position() + at);
-                readRecord(frame, into);
+        for (int frameOffset = 0;
+                frameOffset < journalReader.polledBytes();
+                frameOffset += Frame.totalBytes(journalReader.polledAddress() + frameOffset)) {
+            long frameAddress = journalReader.polledAddress() + frameOffset;
+            boolean isCommand = (Frame.flags(frameAddress) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0;
+            if (isCommand
+                    && (Frame.slot(frameAddress) == Frame.NO_SLOT || migratingSlots.get(Frame.slot(frameAddress)))) {
+                applyCopyCheckpointsUpTo(journalReader.position() + frameOffset);
+                readRecord(frameAddress, into);
             }
         }
         return true;
     }
 
-    private void applyPartsUpTo(long position) {
-        while (!pendingParts.isEmpty() && pendingParts.element().position() <= position) {
-            pendingParts.remove().onPositionReached().run();
+    private void applyCopyCheckpointsUpTo(long position) {
+        while (!pendingCopyCheckpoints.isEmpty()
+                && pendingCopyCheckpoints.element().position() <= position) {
+            pendingCopyCheckpoints.remove().onPositionReached().run();
         }
     }
 
-    private void readRecord(long frame, MigrationBuffer into) throws IOException {
-        long end = Frame.payloadAddress(frame) + Frame.payloadLength(frame);
-        for (long at = Frame.payloadAddress(frame); at < end; ) {
-            requests.clear();
-            long next = parser.read(at, end, requests, 1); // all commands of a script may not fit into the heap
-            if (requests.count() == 0) {
+    private void readRecord(long frameAddress, MigrationBuffer into) throws IOException {
+        long endAddress = Frame.payloadAddress(frameAddress) + Frame.payloadLength(frameAddress);
+        for (long commandAddress = Frame.payloadAddress(frameAddress); commandAddress < endAddress; ) {
+            parsedCommands.clear();
+            long nextCommandAddress = parser.read(
+                    commandAddress,
+                    endAddress,
+                    parsedCommands,
+                    1); // all commands of a script may not fit into the heap
+            if (parsedCommands.count() == 0) {
                 throw new IOException("a record of the journal is not a sequence of commands");
             }
-            if (forwardOrMarkStale(commandFinder.find(requests, 0))) {
-                into.addCommand(at, (int) (next - at));
+            if (isForwardableElseMarkKeys(commandFinder.find(parsedCommands, 0))) {
+                into.addCommand(commandAddress, (int) (nextCommandAddress - commandAddress));
             }
-            at = next;
+            commandAddress = nextCommandAddress;
         }
-        requests.clearAndShrinkIfLarge();
+        parsedCommands.clearAndShrinkIfLarge();
     }
 
     /// Whether the target must run the current request. If it cannot, the keys that it has become stale.
-    private boolean forwardOrMarkStale(Command command) throws IOException {
+    private boolean isForwardableElseMarkKeys(Command command) throws IOException {
         if (!command.hasKeys()) {
             if (command.isWrite && command.group() != Group.SCRIPTING) {
                 throw new IOException("the database was emptied meanwhile");
@@ -188,47 +197,47 @@ final class SlotChanges implements AutoCloseable {
             return false;
         }
         boolean isRepeatable = true;
-        command.findKeys(request, keyPositions);
+        command.findKeys(currentCommand, keyPositions);
         for (int i = 0; i < keyPositions.count() && partlyCopiedValue != null; i++) {
-            if (partlyCopiedValue.key().sameAs(request.at(keyPositions.positionOf(i)))
-                    && partlyCopiedValue.adjustForWriteAndShouldForward(command, request)) {
+            if (partlyCopiedValue.key().sameAs(currentCommand.at(keyPositions.positionOf(i)))
+                    && partlyCopiedValue.adjustForWriteAndShouldForward(command, currentCommand)) {
                 return true;
             }
         }
         for (int i = 0; i < keyPositions.count() && isRepeatable; i++) {
-            isRepeatable = isCopyUpToDate(request.at(keyPositions.positionOf(i)));
+            isRepeatable = isCopyUpToDate(currentCommand.at(keyPositions.positionOf(i)));
         }
         for (int i = 0; i < keyPositions.count() && !isRepeatable; i++) {
-            var key = request.at(keyPositions.positionOf(i));
+            var key = currentCommand.at(keyPositions.positionOf(i));
             if (isCopyUpToDate(key)) {
-                markStale(key);
+                markKeyToCopyAgain(key);
             }
         }
         return isRepeatable;
     }
 
-    private void markStale(Slice key) throws IOException {
+    private void markKeyToCopyAgain(Slice key) throws IOException {
         if (!heapAccount.tryCharge((long) KEY_OVERHEAD_BYTES + key.length())) {
             throw new IOException("too many keys were changed meanwhile");
         }
-        staleKeys.add(key.toBytes(STALE_KEY_BYTES_MAX));
+        keysToCopyAgain.add(key.toBytes(RECOPY_KEY_BYTES_MAX));
     }
 
     private boolean isCopied(Slice key) {
         return copiedSlots.get(key.slot())
-                || (key.slot() == partlyCopiedSlot && Long.compareUnsigned(key.hash(), copiedHashEnd) < 0);
+                || (key.slot() == partlyCopiedSlot && Long.compareUnsigned(key.hash(), copiedKeyHashLimit) < 0);
     }
 
     private boolean isCopyUpToDate(Slice key) {
         return isCopied(key)
-                && (key.length() > Math.min(heapAccount.usedBytes(), STALE_KEY_BYTES_MAX)
-                        || !staleKeys.contains(key.toBytes(STALE_KEY_BYTES_MAX)));
+                && (key.length() > Math.min(heapAccount.usedBytes(), RECOPY_KEY_BYTES_MAX)
+                        || !keysToCopyAgain.contains(key.toBytes(RECOPY_KEY_BYTES_MAX)));
     }
 
     @Override
     public void close() {
         journalReader.close();
-        staleKeys.clear();
+        keysToCopyAgain.clear();
         heapAccount.release(heapAccount.usedBytes());
     }
 
@@ -236,12 +245,13 @@ final class SlotChanges implements AutoCloseable {
     private final class Request implements Arguments {
         @Override
         public int count() {
-            return requests.argumentCount(0);
+            return parsedCommands.argumentCount(0);
         }
 
         @Override
         public Slice at(int argument) {
-            return new Slice().point(requests.argumentAddress(0, argument), requests.argumentLength(0, argument));
+            return new Slice()
+                    .point(parsedCommands.argumentAddress(0, argument), parsedCommands.argumentLength(0, argument));
         }
     }
 }

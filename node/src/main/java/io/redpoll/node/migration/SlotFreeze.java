@@ -21,7 +21,7 @@ final class SlotFreeze {
 
     private final ServingState servingState;
     private final Pauses pauses;
-    private final LongSupplier timeoutMs;
+    private final LongSupplier freezeTimeoutMs;
     private final MonotonicClock clock;
 
     private List<SlotRange> frozenSlots = List.of();
@@ -30,10 +30,10 @@ final class SlotFreeze {
     /// The migration that waits for the sentinels' answer to the change of owner.
     private @Nullable SlotMigration committingMigration;
 
-    SlotFreeze(ServingState servingState, Pauses pauses, LongSupplier timeoutMs, MonotonicClock clock) {
+    SlotFreeze(ServingState servingState, Pauses pauses, LongSupplier freezeTimeoutMs, MonotonicClock clock) {
         this.servingState = servingState;
         this.pauses = pauses;
-        this.timeoutMs = timeoutMs;
+        this.freezeTimeoutMs = freezeTimeoutMs;
         this.clock = clock;
     }
 
@@ -47,7 +47,7 @@ final class SlotFreeze {
 
     synchronized boolean hasTimedOut() {
         return !frozenSlots.isEmpty()
-                && TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - frozenAtNs) > timeoutMs.getAsLong();
+                && TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - frozenAtNs) > freezeTimeoutMs.getAsLong();
     }
 
     /// Called before the change of owner is proposed.
@@ -60,22 +60,22 @@ final class SlotFreeze {
         if (committingMigration == null || !hasTimedOut()) {
             return;
         }
-        var slots = SlotRanges.format(frozenSlots);
-        committingMigration.markOwnerChangeInDoubt(
-                "Slots " + slots + " may already belong to the target, but the sentinels have not confirmed that");
+        var slotRangesText = SlotRanges.format(frozenSlots);
+        committingMigration.markCommitOutcomeUnknown("Slots " + slotRangesText
+                + " may already belong to the target, but the sentinels have not confirmed that");
         committingMigration = null;
         servingState.addRestrictions(ServingState.SLOT_OWNER_UNKNOWN);
         pauses.endPause(ServingState.SLOTS_FROZEN);
         LOG.log(
                 Level.WARNING,
                 "The sentinels have not confirmed who owns slots {0}: commands on them fail until a majority answers",
-                slots);
+                slotRangesText);
     }
 
     /// Lets the commands continue.
     ///
     /// @return for how many nanoseconds they were held back; 0 if no slot was frozen
-    synchronized long unfreeze() {
+    synchronized long unfreezeAndGetPauseNs() {
         if (frozenSlots.isEmpty()) {
             return 0;
         }

@@ -60,15 +60,16 @@ public final class SlotImportCommands implements Family {
             throw CommandException.error("unknown argument");
         }
         requireArgumentCount(call, hasId ? 5 : 4);
-        var id = hasId ? call.at(4).toString() : "";
+        var migrationId = hasId ? call.at(4).toString() : "";
         if (isStatus) {
-            replyWithStatus(call, hasId, id);
+            replyWithStatus(call, hasId, migrationId);
         } else {
             call.reply()
                     .integer(
-                            hasId && id.isEmpty()
+                            hasId && migrationId.isEmpty()
                                     ? 0
-                                    : imports.cancel(id) + migrations.cancel(id).size());
+                                    : imports.cancelImportsNamed(migrationId)
+                                            + migrations.cancel(migrationId).size());
         }
     }
 
@@ -85,50 +86,52 @@ public final class SlotImportCommands implements Family {
         if (!servingState.slotMap().isMaster()) {
             throw CommandException.error("slot migration not allowed on replica.");
         }
-        var requested = new BitSet();
-        for (int at = 3; at < call.count(); at += 2) {
-            int first = Call.parseSlot(call.at(at));
-            int last = Call.parseSlot(call.at(at + 1));
-            if (first > last) {
-                throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
+        var requestedSlots = new BitSet();
+        for (int argumentIndex = 3; argumentIndex < call.count(); argumentIndex += 2) {
+            int firstSlot = Call.parseSlot(call.at(argumentIndex));
+            int lastSlot = Call.parseSlot(call.at(argumentIndex + 1));
+            if (firstSlot > lastSlot) {
+                throw CommandException.error(
+                        "start slot number " + firstSlot + " is greater than end slot number " + lastSlot);
             }
-            int twice = requested.nextSetBit(first);
-            if (twice >= 0 && twice <= last) {
-                throw CommandException.error("Slot " + twice + " specified multiple times");
+            int duplicateSlot = requestedSlots.nextSetBit(firstSlot);
+            if (duplicateSlot >= 0 && duplicateSlot <= lastSlot) {
+                throw CommandException.error("Slot " + duplicateSlot + " specified multiple times");
             }
-            requested.set(first, last + 1);
+            requestedSlots.set(firstSlot, lastSlot + 1);
         }
-        call.reply().bulk(imports.startImport(requested));
+        call.reply().bulk(imports.startImport(requestedSlots));
     }
 
-    private void replyWithStatus(Call call, boolean hasId, String id) {
-        var found = Stream.concat(imports.importsNewestFirst().stream(), migrations.migrationsNewestFirst().stream())
-                .filter(each -> !hasId || each.name.equals(id))
+    private void replyWithStatus(Call call, boolean hasId, String migrationId) {
+        var matchingMigrations = Stream.concat(
+                        imports.importsNewestFirst().stream(), migrations.migrationsNewestFirst().stream())
+                .filter(each -> !hasId || each.name.equals(migrationId))
                 .sorted(Comparator.comparingLong((SlotMigration each) -> each.createdAtMs)
                         .reversed())
                 .toList();
-        replyMigrations(call, found);
+        replyMigrations(call, matchingMigrations);
     }
 
-    private void replyMigrations(Call call, List<SlotMigration> all) {
-        call.reply().array(all.size());
-        for (var each : all) {
+    private void replyMigrations(Call call, List<SlotMigration> listedMigrations) {
+        call.reply().array(listedMigrations.size());
+        for (var migration : listedMigrations) {
             call.reply().map(12);
-            writeField(call, "id", each.name);
-            writeField(call, "slots", SlotMigrationCommands.formatRanges(each.slotRanges()));
-            writeField(call, "source", each.sourceNodeId);
-            writeField(call, "dest", each.targetNodeId);
+            writeField(call, "id", migration.name);
+            writeField(call, "slots", SlotMigrationCommands.formatRanges(migration.slotRanges()));
+            writeField(call, "source", migration.sourceNodeId);
+            writeField(call, "dest", migration.targetNodeId);
             writeField(
                     call,
                     "operation",
-                    each.targetNodeId.equals(servingState.slotMap().ownNodeId()) ? "import" : "migrate");
-            writeField(call, "state", stateName(each.state()));
-            writeField(call, "last_error", each.lastError());
-            writeField(call, "retries", each.retryCount());
-            writeField(call, "create_time", each.createdAtMs);
-            writeField(call, "start_time", each.startedAtMs() == 0 ? -1 : each.startedAtMs());
-            writeField(call, "end_time", each.endedAtMs() == 0 ? -1 : each.endedAtMs());
-            writeField(call, "write_pause_ms", each.longestPauseMs());
+                    migration.targetNodeId.equals(servingState.slotMap().ownNodeId()) ? "import" : "migrate");
+            writeField(call, "state", stateName(migration.state()));
+            writeField(call, "last_error", migration.lastError());
+            writeField(call, "retries", migration.retryCount());
+            writeField(call, "create_time", migration.createdAtMs);
+            writeField(call, "start_time", migration.startedAtMs() == 0 ? -1 : migration.startedAtMs());
+            writeField(call, "end_time", migration.endedAtMs() == 0 ? -1 : migration.endedAtMs());
+            writeField(call, "write_pause_ms", migration.longestWritePauseMs());
         }
     }
 

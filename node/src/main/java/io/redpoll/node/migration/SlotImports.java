@@ -37,14 +37,14 @@ public final class SlotImports implements AutoCloseable {
     private static final long RETRY_DELAY_MS = 1_000;
 
     /// How many migrations are kept in the history: Redis's default for `cluster-slot-migration-max-archived-tasks`.
-    private static final int HISTORY_MAX = 32;
+    private static final int REMEMBERED_IMPORTS_MAX = 32;
 
     private final ServingState servingState;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final Clock clock;
 
     /// Each import has a thread and a connection, which last for a moment after it was cancelled.
-    private final Semaphore importPermits = new Semaphore(HISTORY_MAX);
+    private final Semaphore importPermits = new Semaphore(REMEMBERED_IMPORTS_MAX);
 
     /// The latest first.
     @GuardedBy("this")
@@ -52,9 +52,9 @@ public final class SlotImports implements AutoCloseable {
 
     private volatile boolean isClosed;
 
-    public SlotImports(ServingState servingState, PeerChannels peers, Clock clock) {
+    public SlotImports(ServingState servingState, PeerChannels peerChannels, Clock clock) {
         this.servingState = servingState;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
         this.clock = clock;
     }
 
@@ -63,10 +63,10 @@ public final class SlotImports implements AutoCloseable {
     /// @return the name of the migration
     /// @throws CommandException if the slots do not all belong to one other shard
     synchronized String startImport(BitSet requestedSlots) {
-        var slots = servingState.slotMap();
-        var source = requireSingleSource(slots, requestedSlots);
+        var slotMap = servingState.slotMap();
+        var sourceNodeId = requireSingleSource(slotMap, requestedSlots);
         for (var other : imports) {
-            if (!other.state().isOver() && SlotRanges.of(other.slotRanges()).intersects(requestedSlots)) {
+            if (!other.state().isFinished() && SlotRanges.of(other.slotRanges()).intersects(requestedSlots)) {
                 throw CommandException.error("overlapping import exists for slot range: "
                         + SlotMigrationCommands.formatRanges(SlotRanges.fromBitSet(requestedSlots)));
             }
@@ -74,59 +74,61 @@ public final class SlotImports implements AutoCloseable {
         if (!importPermits.tryAcquire()) {
             throw CommandException.error("too many imports are in progress, try again later");
         }
-        var begun = new SlotMigration(
+        var newImport = new SlotMigration(
                 SlotMigrations.newMigrationName(),
                 requestedSlots,
-                source,
-                slots.ownNodeId(),
+                sourceNodeId,
+                slotMap.ownNodeId(),
                 RateLimit.UNLIMITED,
                 clock.nowMs());
-        imports.addFirst(begun);
-        SlotMigration.trimHistory(imports, HISTORY_MAX);
-        var shard = Objects.requireNonNull(slots.shardOfNode(source)).getId();
-        Thread.ofVirtual().name("slot import").start(new Import(begun, shard));
-        return begun.name;
+        imports.addFirst(newImport);
+        SlotMigration.trimHistory(imports, REMEMBERED_IMPORTS_MAX);
+        var sourceShardId =
+                Objects.requireNonNull(slotMap.shardOfNode(sourceNodeId)).getId();
+        Thread.ofVirtual().name("slot import").start(new Import(newImport, sourceShardId));
+        return newImport.name;
     }
 
-    private static String requireSingleSource(SlotMap slots, BitSet wanted) {
-        var unowned =
-                wanted.stream().filter(slot -> slots.shardOfSlot(slot) == null).findFirst();
-        if (unowned.isPresent()) {
-            throw CommandException.error("slot has no owner: " + unowned.getAsInt());
+    private static String requireSingleSource(SlotMap slotMap, BitSet requestedSlots) {
+        var firstUnownedSlot = requestedSlots.stream()
+                .filter(slot -> slotMap.shardOfSlot(slot) == null)
+                .findFirst();
+        if (firstUnownedSlot.isPresent()) {
+            throw CommandException.error("slot has no owner: " + firstUnownedSlot.getAsInt());
         }
-        var owners = wanted.stream()
-                .mapToObj(slot -> masterOfSlot(slots, slot))
+        var ownerNodeIds = requestedSlots.stream()
+                .mapToObj(slot -> masterOfSlot(slotMap, slot))
                 .distinct()
                 .toList();
-        if (owners.size() > 1) {
+        if (ownerNodeIds.size() > 1) {
             throw CommandException.error("slots belong to different source nodes");
         }
-        if (owners.getFirst().equals(slots.ownNodeId())) {
+        if (ownerNodeIds.getFirst().equals(slotMap.ownNodeId())) {
             throw CommandException.error("this node is already the owner of the slot range");
         }
-        if (wanted.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
+        if (requestedSlots.stream().anyMatch(slot -> slotMap.stateOf(slot).isMovingKeyByKey())) {
             throw CommandException.error("all slot states must be STABLE to start a slot migration task.");
         }
-        return owners.getFirst();
+        return ownerNodeIds.getFirst();
     }
 
-    private static String masterOfSlot(SlotMap slots, int slot) {
-        var shard = slots.shardOfSlot(slot);
+    private static String masterOfSlot(SlotMap slotMap, int slot) {
+        var shard = slotMap.shardOfSlot(slot);
         return shard == null ? "" : shard.getMaster();
     }
 
     /// Records which slots have arrived. Called with each new cluster map.
-    public void onMapChanged(SlotMap slots) {
-        importsNewestFirst().forEach(each -> recordArrivedSlots(each, slots));
+    public void onMapChanged(SlotMap slotMap) {
+        importsNewestFirst().forEach(each -> recordArrivedSlots(each, slotMap));
     }
 
-    private void recordArrivedSlots(SlotMigration migration, SlotMap slots) {
-        var arrived = migration.remainingSlots();
+    private void recordArrivedSlots(SlotMigration migration, SlotMap slotMap) {
+        var arrivedSlots = migration.remainingSlots();
         migration.remainingSlots().stream()
-                .filter(slot -> !slots.belongsToOwnShard(slot))
-                .forEach(arrived::clear);
-        if (!arrived.isEmpty()) {
-            migration.recordMovedSlots(arrived, 0, clock.nowMs());
+                .filter(slot -> !slotMap.belongsToOwnShard(slot))
+                .forEach(arrivedSlots::clear);
+        if (!arrivedSlots.isEmpty()) {
+            migration.recordMovedSlots(arrivedSlots, 0, clock.nowMs());
         }
     }
 
@@ -139,20 +141,21 @@ public final class SlotImports implements AutoCloseable {
     ///
     /// @param name the import to cancel; empty for all
     /// @return the number of cancelled imports
-    int cancel(String name) {
-        var open = importsNewestFirst().stream()
-                .filter(each -> !each.state().isOver() && (name.isEmpty() || each.name.equals(name)))
+    int cancelImportsNamed(String name) {
+        var unfinishedImports = importsNewestFirst().stream()
+                .filter(each -> !each.state().isFinished() && (name.isEmpty() || each.name.equals(name)))
                 .toList();
-        open.forEach(each -> each.enterState(SlotMigration.State.CANCELLED, "Cancelled by user", clock.nowMs()));
-        return open.size();
+        unfinishedImports.forEach(
+                each -> each.enterState(SlotMigration.State.CANCELLED, "Cancelled by user", clock.nowMs()));
+        return unfinishedImports.size();
     }
 
     /// One import, on a thread of its own.
     private final class Import implements Runnable {
         private final SlotMigration migration;
         private final String sourceShardId;
-        private @Nullable NodeEntry source;
-        private @Nullable ManagedChannel channel;
+        private @Nullable NodeEntry connectedSourceNode;
+        private @Nullable ManagedChannel sourceChannel;
 
         Import(SlotMigration migration, String sourceShardId) {
             this.migration = migration;
@@ -163,11 +166,11 @@ public final class SlotImports implements AutoCloseable {
         public void run() {
             migration.enterState(SlotMigration.State.MOVING, "", clock.nowMs());
             try {
-                while (!migration.state().isOver() && !isClosed) {
+                while (!migration.state().isFinished() && !isClosed) {
                     pollAndAdvance();
                 }
-                if (migration.state() == SlotMigration.State.CANCELLED && source != null) {
-                    var ignored = stubFor(source)
+                if (migration.state() == SlotMigration.State.CANCELLED && connectedSourceNode != null) {
+                    var ignored = stubFor(connectedSourceNode)
                             .progress(newProgressRequest().setCancel(true).build());
                 }
             } catch (InterruptedException closing) {
@@ -181,24 +184,24 @@ public final class SlotImports implements AutoCloseable {
         }
 
         private void pollAndAdvance() throws InterruptedException {
-            var slots = servingState.slotMap();
-            recordArrivedSlots(migration, slots);
-            var left = migration.remainingSlots();
-            var shard = slots.shard(sourceShardId);
+            var slotMap = servingState.slotMap();
+            recordArrivedSlots(migration, slotMap);
+            var remainingSlots = migration.remainingSlots();
+            var shard = slotMap.shard(sourceShardId);
             var slotsAtSource = SlotRanges.of(shard == null ? List.of() : shard.getSlotsList());
-            slotsAtSource.and(left);
-            if (left.isEmpty()) {
+            slotsAtSource.and(remainingSlots);
+            if (remainingSlots.isEmpty()) {
                 migration.enterState(SlotMigration.State.SUCCESS, "", clock.nowMs());
-            } else if (!slots.isMaster()) {
+            } else if (!slotMap.isMaster()) {
                 migration.enterState(SlotMigration.State.FAILED, "this node is not a master any more", clock.nowMs());
             } else if (slotsAtSource.isEmpty()) {
                 migration.enterState(
                         SlotMigration.State.FAILED,
                         "the source does not have these slots any more: "
-                                + SlotRanges.format(SlotRanges.fromBitSet(left)),
+                                + SlotRanges.format(SlotRanges.fromBitSet(remainingSlots)),
                         clock.nowMs());
             } else {
-                var failure = requestMoveFromOwner(slotsAtSource, slots);
+                var failure = requestMoveFromOwner(slotsAtSource, slotMap);
                 if (failure != null) {
                     migration.recordFailedAttempt(failure);
                 }
@@ -209,12 +212,12 @@ public final class SlotImports implements AutoCloseable {
         /// Asks the master of the slots to move them, unless it is already doing so.
         ///
         /// @return why the last attempt failed; null if it did not fail
-        private @Nullable String requestMoveFromOwner(BitSet left, SlotMap slots) {
-            var owner = slots.node(masterOfSlot(slots, left.nextSetBit(0)));
+        private @Nullable String requestMoveFromOwner(BitSet remainingSlots, SlotMap slotMap) {
+            var owner = slotMap.node(masterOfSlot(slotMap, remainingSlots.nextSetBit(0)));
             if (owner == null) {
                 return "the slots have no master";
             }
-            var self = slots.ownNodeId(); // so that a waiting thread does not keep the map
+            var ownNodeId = slotMap.ownNodeId(); // so that a waiting thread does not keep the map
             try {
                 var progress = stubFor(owner).progress(newProgressRequest().build());
                 if (progress.getState() == MigrationProgress.State.ACTIVE
@@ -224,8 +227,8 @@ public final class SlotImports implements AutoCloseable {
                 var refusal = stubFor(owner)
                         .move(MoveSlotsRequest.newBuilder()
                                 .setName(migration.name)
-                                .setTargetId(self)
-                                .addAllSlots(SlotRanges.fromBitSet(left))
+                                .setTargetId(ownNodeId)
+                                .addAllSlots(SlotRanges.fromBitSet(remainingSlots))
                                 .build())
                         .getRefusal();
                 if (!refusal.isEmpty()) {
@@ -242,20 +245,21 @@ public final class SlotImports implements AutoCloseable {
         }
 
         private SlotBalanceBlockingStub stubFor(NodeEntry owner) {
-            var open = channel;
-            if (open == null || !owner.equals(source)) {
+            var currentChannel = sourceChannel;
+            if (currentChannel == null || !owner.equals(connectedSourceNode)) {
                 disconnect();
-                open = peers.builderFor(owner).build();
-                channel = open;
-                source = owner;
+                currentChannel = peerChannels.builderFor(owner).build();
+                sourceChannel = currentChannel;
+                connectedSourceNode = owner;
             }
-            return SlotBalanceGrpc.newBlockingStub(open).withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return SlotBalanceGrpc.newBlockingStub(currentChannel)
+                    .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
 
         private void disconnect() {
-            if (channel != null) {
-                channel.shutdownNow();
-                channel = null;
+            if (sourceChannel != null) {
+                sourceChannel.shutdownNow();
+                sourceChannel = null;
             }
         }
     }

@@ -30,7 +30,7 @@ final class SlotMigration {
             this.replyName = replyName;
         }
 
-        boolean isOver() {
+        boolean isFinished() {
             return compareTo(MOVING) > 0;
         }
     }
@@ -52,16 +52,16 @@ final class SlotMigration {
     private final BitSet remainingSlots;
     private long movedKeyCount;
     private State state = State.QUEUED;
-    private String message = "";
+    private String statusMessage = "";
     private long updatedAtMs;
     private long startedAtMs;
     private long endedAtMs;
-    private long longestPauseMs;
+    private long longestWritePauseMs;
     private int retryCount;
     private String lastError = "";
 
     /// Set while the sentinels are asked to change the owner of some slots; completed like the result of [#cancel].
-    private @Nullable CompletableFuture<@Nullable String> pendingOwnerChange;
+    private @Nullable CompletableFuture<@Nullable String> pendingOwnershipCommit;
 
     private boolean isCancelRequested;
 
@@ -86,24 +86,24 @@ final class SlotMigration {
     }
 
     synchronized void recordMovedSlots(BitSet slots, long keyCount, long nowMs) {
-        if (state.isOver()) {
+        if (state.isFinished()) {
             return;
         }
         remainingSlots.andNot(slots);
         movedKeyCount += keyCount;
-        message = remainingSlots.cardinality() + " slots left";
+        statusMessage = remainingSlots.cardinality() + " slots left";
         updatedAtMs = nowMs;
     }
 
     /// Changes the state, unless the migration is over.
-    synchronized void enterState(State next, String why, long nowMs) {
-        if (!state.isOver()) {
-            state = next;
-            message = truncateMessage(why);
+    synchronized void enterState(State newState, String reason, long nowMs) {
+        if (!state.isFinished()) {
+            state = newState;
+            statusMessage = truncateMessage(reason);
             updatedAtMs = nowMs;
-            startedAtMs = startedAtMs == 0 && next == State.MOVING ? nowMs : startedAtMs;
-            endedAtMs = next.isOver() ? nowMs : 0;
-            lastError = next == State.FAILED || next == State.CANCELLED ? message : lastError;
+            startedAtMs = startedAtMs == 0 && newState == State.MOVING ? nowMs : startedAtMs;
+            endedAtMs = newState.isFinished() ? nowMs : 0;
+            lastError = newState == State.FAILED || newState == State.CANCELLED ? statusMessage : lastError;
         }
     }
 
@@ -112,9 +112,9 @@ final class SlotMigration {
     ///
     /// @return completed with null once no further slot can move, or with the reason why that is not known in time
     synchronized CompletableFuture<@Nullable String> cancel(long nowMs) {
-        if (pendingOwnerChange != null) {
+        if (pendingOwnershipCommit != null) {
             isCancelRequested = true;
-            return pendingOwnerChange;
+            return pendingOwnershipCommit;
         }
         enterState(State.CANCELLED, "cancelled", nowMs);
         return CompletableFuture.completedFuture(null);
@@ -123,59 +123,59 @@ final class SlotMigration {
     /// Called before a change of owner is proposed.
     ///
     /// @return false if the migration is over, so that it must not be proposed
-    synchronized boolean tryBeginOwnerChange() {
-        pendingOwnerChange = state.isOver() ? null : new CompletableFuture<@Nullable String>();
-        return pendingOwnerChange != null;
+    synchronized boolean tryBeginOwnershipCommit() {
+        pendingOwnershipCommit = state.isFinished() ? null : new CompletableFuture<@Nullable String>();
+        return pendingOwnershipCommit != null;
     }
 
     /// Called if the sentinels' answer is overdue.
-    synchronized void markOwnerChangeInDoubt(String reason) {
-        if (pendingOwnerChange != null) {
-            message = truncateMessage(reason);
-            pendingOwnerChange.complete(reason + ". The migration ends when they answer");
+    synchronized void markCommitOutcomeUnknown(String reason) {
+        if (pendingOwnershipCommit != null) {
+            statusMessage = truncateMessage(reason);
+            pendingOwnershipCommit.complete(reason + ". The migration ends when they answer");
         }
     }
 
     /// Called after each attempt, when its result has been recorded.
-    synchronized void endOwnerChange(long nowMs) {
-        if (pendingOwnerChange == null) {
+    synchronized void endOwnershipCommit(long nowMs) {
+        if (pendingOwnershipCommit == null) {
             return;
         }
         if (isCancelRequested && !remainingSlots.isEmpty()) {
             enterState(State.CANCELLED, "cancelled", nowMs);
         }
-        pendingOwnerChange.complete(null);
-        pendingOwnerChange = null;
+        pendingOwnershipCommit.complete(null);
+        pendingOwnershipCommit = null;
     }
 
     /// Records an attempt that has moved nothing. Another attempt follows.
     synchronized void recordFailedAttempt(String reason) {
         retryCount++;
         lastError = truncateMessage(reason);
-        message = state.isOver() ? message : remainingSlots.cardinality() + " slots left";
+        statusMessage = state.isFinished() ? statusMessage : remainingSlots.cardinality() + " slots left";
     }
 
     private static String truncateMessage(String text) {
-        int half = MESSAGE_LENGTH_MAX / 2;
+        int halfLength = MESSAGE_LENGTH_MAX / 2;
         return text.length() <= MESSAGE_LENGTH_MAX
                 ? text
-                : text.substring(0, half) + "..." + text.substring(text.length() - half);
+                : text.substring(0, halfLength) + "..." + text.substring(text.length() - halfLength);
     }
 
-    /// Removes the oldest migrations that are over, until at most `kept` are left.
+    /// Removes the oldest migrations that are over, until at most `entriesMax` are left.
     ///
     /// @param history the latest first
-    static void trimHistory(Deque<SlotMigration> history, int kept) {
-        for (var oldest = history.descendingIterator(); history.size() > kept && oldest.hasNext(); ) {
-            if (oldest.next().state().isOver()) {
-                oldest.remove();
+    static void trimHistory(Deque<SlotMigration> history, int entriesMax) {
+        for (var oldestFirst = history.descendingIterator(); history.size() > entriesMax && oldestFirst.hasNext(); ) {
+            if (oldestFirst.next().state().isFinished()) {
+                oldestFirst.remove();
             }
         }
     }
 
     /// Records for how long commands on some of the slots were held back.
-    synchronized void recordPause(long milliseconds) {
-        longestPauseMs = Math.max(longestPauseMs, milliseconds);
+    synchronized void recordWritePause(long pauseMs) {
+        longestWritePauseMs = Math.max(longestWritePauseMs, pauseMs);
     }
 
     synchronized int retryCount() {
@@ -197,8 +197,8 @@ final class SlotMigration {
     }
 
     /// The longest time for which commands on its slots were held back.
-    synchronized long longestPauseMs() {
-        return longestPauseMs;
+    synchronized long longestWritePauseMs() {
+        return longestWritePauseMs;
     }
 
     /// Number of keys that have moved.
@@ -210,8 +210,8 @@ final class SlotMigration {
         return state;
     }
 
-    synchronized String message() {
-        return message;
+    synchronized String statusMessage() {
+        return statusMessage;
     }
 
     synchronized long updatedAtMs() {

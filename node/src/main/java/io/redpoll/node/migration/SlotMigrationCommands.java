@@ -58,34 +58,35 @@ public final class SlotMigrationCommands implements Family {
         if (!servingState.slotMap().isMaster()) {
             throw CommandException.error("CLUSTER MIGRATESLOTS is only for masters");
         }
-        boolean hasRate = call.at(call.count() - 2).is("MAXRATE");
-        long rateMax = hasRate ? parseBytesPerSecond(call, call.count() - 1) : RateLimit.UNLIMITED;
-        int end = call.count() - (hasRate ? 2 : 0);
-        var planned = new ArrayList<SlotMigration>();
-        var taken = new ArrayList<SlotRange>();
-        for (int at = 2; at < end; ) {
-            if (!isSlotsrangeKeyword(call, at)) {
+        boolean hasMaxRateOption = call.at(call.count() - 2).is("MAXRATE");
+        long bytesPerSecondMax = hasMaxRateOption ? parseBytesPerSecond(call, call.count() - 1) : RateLimit.UNLIMITED;
+        int rangesEndIndex = call.count() - (hasMaxRateOption ? 2 : 0);
+        var plannedMigrations = new ArrayList<SlotMigration>();
+        var rangesSoFar = new ArrayList<SlotRange>();
+        for (int argumentIndex = 2; argumentIndex < rangesEndIndex; ) {
+            if (!isSlotsrangeKeyword(call, argumentIndex)) {
                 throw CommandException.SYNTAX;
             }
-            var ranges = new BitSet();
-            while (at < end && !call.at(at).is("NODE")) {
-                at += isSlotsrangeKeyword(call, at) ? 1 : 0;
-                addDisjointRange(parseSlotRange(call, at), taken, ranges);
-                at += 2;
+            var migrationSlots = new BitSet();
+            while (argumentIndex < rangesEndIndex && !call.at(argumentIndex).is("NODE")) {
+                argumentIndex += isSlotsrangeKeyword(call, argumentIndex) ? 1 : 0;
+                addDisjointRange(parseSlotRange(call, argumentIndex), rangesSoFar, migrationSlots);
+                argumentIndex += 2;
             }
-            if (at + 1 >= end || ranges.isEmpty()) {
+            if (argumentIndex + 1 >= rangesEndIndex || migrationSlots.isEmpty()) {
                 throw CommandException.SYNTAX;
             }
-            planned.add(migrations.createMigration(ranges, call.at(at + 1).toString(), rateMax));
-            SlotMigrations.requireBelowMigrationLimit(planned.size());
-            at += 2;
+            plannedMigrations.add(migrations.createMigration(
+                    migrationSlots, call.at(argumentIndex + 1).toString(), bytesPerSecondMax));
+            SlotMigrations.requireBelowMigrationLimit(plannedMigrations.size());
+            argumentIndex += 2;
         }
-        migrations.begin(planned);
+        migrations.begin(plannedMigrations);
         call.reply().ok();
     }
 
-    private static long parseBytesPerSecond(Call call, int at) {
-        long megabytes = call.longAt(at);
+    private static long parseBytesPerSecond(Call call, int argumentIndex) {
+        long megabytes = call.longAt(argumentIndex);
         if (megabytes < 1 || megabytes > MEGABYTES_PER_SECOND_MAX) {
             throw CommandException.error("MAXRATE must be between 1 and " + MEGABYTES_PER_SECOND_MAX);
         }
@@ -93,31 +94,32 @@ public final class SlotMigrationCommands implements Family {
     }
 
     /// Whether the argument is SLOTSRANGE. valkey-cli 9.1.2 appends a zero byte to that word.
-    private static boolean isSlotsrangeKeyword(Call call, int at) {
-        return call.at(at).is("SLOTSRANGE") || call.at(at).is("SLOTSRANGE\0");
+    private static boolean isSlotsrangeKeyword(Call call, int argumentIndex) {
+        return call.at(argumentIndex).is("SLOTSRANGE") || call.at(argumentIndex).is("SLOTSRANGE\0");
     }
 
-    private static SlotRange parseSlotRange(Call call, int at) {
-        if (at + 1 >= call.count() || call.at(at + 1).is("NODE")) {
+    private static SlotRange parseSlotRange(Call call, int argumentIndex) {
+        if (argumentIndex + 1 >= call.count() || call.at(argumentIndex + 1).is("NODE")) {
             throw CommandException.error("No end slot for final slot range");
         }
-        int first = Call.parseSlot(call.at(at));
-        int last = Call.parseSlot(call.at(at + 1));
-        if (first > last) {
-            throw CommandException.error("Start slot number " + first + " is greater than end slot number " + last);
+        int firstSlot = Call.parseSlot(call.at(argumentIndex));
+        int lastSlot = Call.parseSlot(call.at(argumentIndex + 1));
+        if (firstSlot > lastSlot) {
+            throw CommandException.error(
+                    "Start slot number " + firstSlot + " is greater than end slot number " + lastSlot);
         }
-        return SlotRanges.range(first, last);
+        return SlotRanges.range(firstSlot, lastSlot);
     }
 
-    private static void addDisjointRange(SlotRange range, List<SlotRange> taken, BitSet to) {
-        for (var other : taken) {
+    private static void addDisjointRange(SlotRange range, List<SlotRange> rangesSoFar, BitSet migrationSlots) {
+        for (var other : rangesSoFar) {
             if (range.getFirst() <= other.getLast() && other.getFirst() <= range.getLast()) {
                 throw CommandException.error("Slot range %d-%d overlaps with previous range %d-%d"
                         .formatted(range.getFirst(), range.getLast(), other.getFirst(), other.getLast()));
             }
         }
-        taken.add(range);
-        to.set(range.getFirst(), range.getLast() + 1);
+        rangesSoFar.add(range);
+        migrationSlots.set(range.getFirst(), range.getLast() + 1);
     }
 
     final Command clusterGetslotmigrations = runs("cluster|getslotmigrations", ADMIN, STALE, NO_ASYNC_LOADING)
@@ -127,10 +129,10 @@ public final class SlotMigrationCommands implements Family {
 
     /// Replies with an array of maps, the latest first. The last two fields are our own.
     void getslotmigrations(Call call) {
-        var all = migrations.migrationsNewestFirst();
+        var allMigrations = migrations.migrationsNewestFirst();
         var reply = call.reply();
-        reply.array(all.size());
-        for (var migration : all) {
+        reply.array(allMigrations.size());
+        for (var migration : allMigrations) {
             reply.map(12);
             writeField(call, "name", migration.name);
             writeField(call, "operation", "EXPORT");
@@ -141,7 +143,7 @@ public final class SlotMigrationCommands implements Family {
             writeField(call, "last_update_time", migration.updatedAtMs() / 1000);
             writeField(call, "last_ack_time", migration.updatedAtMs() / 1000);
             writeField(call, "state", migration.state().replyName);
-            writeField(call, "message", migration.message());
+            writeField(call, "message", migration.statusMessage());
             writeField(call, "remaining_slots", migration.remainingSlots().cardinality());
             writeField(call, "moved_keys", migration.movedKeyCount());
         }
@@ -172,16 +174,17 @@ public final class SlotMigrationCommands implements Family {
     /// Replies with OK once no further slot can move. Slots that have already moved stay with the target. Replies with
     /// an error if a change of owner has been proposed, and the sentinels do not answer in time.
     void cancelslotmigrations(Call call) {
-        var outcomes = migrations.cancel("");
-        if (outcomes.isEmpty()) {
+        var cancellationResults = migrations.cancel("");
+        if (cancellationResults.isEmpty()) {
             throw CommandException.error("No migrations ongoing");
         }
         // Migrations run one after the other, so at most one has proposed a change of owner.
-        var open =
-                outcomes.stream().filter(outcome -> outcome.getNow("") != null).findFirst();
-        if (open.isEmpty()) {
+        var pendingCancellation = cancellationResults.stream()
+                .filter(outcome -> outcome.getNow("") != null)
+                .findFirst();
+        if (pendingCancellation.isEmpty()) {
             call.reply().ok();
-        } else if (!tryAwaitCancellation(call, open.get())) {
+        } else if (!tryAwaitCancellation(call, pendingCancellation.get())) {
             throw CommandException.error("Some slots may still move: the migration ends when the sentinels answer");
         }
     }

@@ -63,7 +63,7 @@ public final class SlotMigrations implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SlotMigrations.class.getName());
 
     /// About how many keys are copied before the owner of their slots changes. A slot with more keys is moved alone.
-    private static final long BATCH_KEYS_MAX = 100_000;
+    private static final long KEYS_PER_BATCH_MAX = 100_000;
 
     /// Slots move in steps of at least this size, even if the target is nearly full.
     private static final long BATCH_BYTES_MIN = 1 << 20;
@@ -89,20 +89,20 @@ public final class SlotMigrations implements AutoCloseable {
     private static final long RETRY_DELAY_MS = 500;
 
     /// The most migrations, finished or not.
-    private static final int HISTORY_MAX =
+    private static final int REMEMBERED_MIGRATIONS_MAX =
             Math.clamp(HeapBudget.MIGRATIONS.bytesMax() * 2 / 3 / SlotMigration.HEAP_BYTES_MAX, 100, 1_000);
 
-    private static final int NAME_BYTES = 20;
+    private static final int MIGRATION_NAME_RANDOM_BYTES = 20;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
     private final Supplier<CommandTable> commandTable;
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
     private final InternalClients internalClients;
-    private final ControlLink controlLink;
-    private final PeerChannels peers;
+    private final ControlLink sentinelLink;
+    private final PeerChannels peerChannels;
     private final Clock clock;
     private final SlotFreeze slotFreeze;
 
@@ -113,7 +113,7 @@ public final class SlotMigrations implements AutoCloseable {
     private @Nullable Thread migrationThread;
 
     /// The longest time for which commands were held back in the current migration. Used only by the migration thread.
-    private long longestPauseNs;
+    private long longestWritePauseNs;
 
     @GuardedBy("this")
     private boolean isClosed;
@@ -125,20 +125,20 @@ public final class SlotMigrations implements AutoCloseable {
             Journal journal,
             Supplier<CommandTable> commandTable,
             Pauses pauses,
-            LongCommands longCommands,
+            LongCommands longRunningCommands,
             InternalClients internalClients,
-            ControlLink controlLink,
-            PeerChannels peers,
+            ControlLink sentinelLink,
+            PeerChannels peerChannels,
             Clock clock,
             LongSupplier pauseMsMax) {
         this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
         this.commandTable = commandTable;
-        this.longCommands = longCommands;
+        this.longRunningCommands = longRunningCommands;
         this.internalClients = internalClients;
-        this.controlLink = controlLink;
-        this.peers = peers;
+        this.sentinelLink = sentinelLink;
+        this.peerChannels = peerChannels;
         this.clock = clock;
         this.slotFreeze = new SlotFreeze(servingState, pauses, pauseMsMax, MonotonicClock.SYSTEM);
     }
@@ -147,45 +147,46 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @param bytesPerSecondMax bytes per second, or [RateLimit#UNLIMITED]
     /// @throws CommandException if this node does not serve the slots, or if the target is not another master
-    SlotMigration createMigration(BitSet requested, String target, long bytesPerSecondMax) {
-        return createMigration(newMigrationName(), requested, target, bytesPerSecondMax);
+    SlotMigration createMigration(BitSet requestedSlots, String targetNodeId, long bytesPerSecondMax) {
+        return createMigration(newMigrationName(), requestedSlots, targetNodeId, bytesPerSecondMax);
     }
 
     /// Like [#createMigration(BitSet, String, long)], for a migration whose name another node has chosen.
-    SlotMigration createMigration(String name, BitSet requested, String target, long bytesPerSecondMax) {
-        if (name.length() > 2 * NAME_BYTES) {
+    SlotMigration createMigration(String name, BitSet requestedSlots, String targetNodeId, long bytesPerSecondMax) {
+        if (name.length() > 2 * MIGRATION_NAME_RANDOM_BYTES) {
             throw CommandException.error("The name of the migration is too long");
         }
-        var slots = servingState.slotMap();
-        requireSlotsOwned(slots, requested);
-        requireOtherMaster(slots, target);
-        return new SlotMigration(name, requested, slots.ownNodeId(), target, bytesPerSecondMax, clock.nowMs());
+        var slotMap = servingState.slotMap();
+        requireSlotsOwned(slotMap, requestedSlots);
+        requireOtherMaster(slotMap, targetNodeId);
+        return new SlotMigration(
+                name, requestedSlots, slotMap.ownNodeId(), targetNodeId, bytesPerSecondMax, clock.nowMs());
     }
 
-    private static void requireSlotsOwned(SlotMap slots, BitSet requested) {
-        if (requested.stream().anyMatch(slot -> !slots.belongsToOwnShard(slot))) {
+    private static void requireSlotsOwned(SlotMap slotMap, BitSet requestedSlots) {
+        if (requestedSlots.stream().anyMatch(slot -> !slotMap.belongsToOwnShard(slot))) {
             throw CommandException.error("Slots are not served by this node");
         }
-        if (requested.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
+        if (requestedSlots.stream().anyMatch(slot -> slotMap.stateOf(slot).isMovingKeyByKey())) {
             throw CommandException.error("Slots are already moving key by key. To finish, use cluster-cli rebalance");
         }
     }
 
-    private static void requireOtherMaster(SlotMap slots, String node) {
-        var shard = slots.shardOfNode(node);
+    private static void requireOtherMaster(SlotMap slotMap, String nodeId) {
+        var shard = slotMap.shardOfNode(nodeId);
         if (shard == null) {
-            throw CommandException.error("Invalid node name: " + node);
+            throw CommandException.error("Invalid node name: " + nodeId);
         }
-        if (node.equals(slots.ownNodeId())) {
+        if (nodeId.equals(slotMap.ownNodeId())) {
             throw CommandException.error("Target node can not be this node");
         }
-        if (!shard.getMaster().equals(node)) {
+        if (!shard.getMaster().equals(nodeId)) {
             throw CommandException.error("Target node is not a master");
         }
     }
 
     static String newMigrationName() {
-        var bytes = new byte[NAME_BYTES];
+        var bytes = new byte[MIGRATION_NAME_RANDOM_BYTES];
         RANDOM.nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
     }
@@ -195,33 +196,34 @@ public final class SlotMigrations implements AutoCloseable {
     /// @throws CommandException if an unfinished migration includes some of the same slots; then none is started
     synchronized void begin(List<SlotMigration> requested) {
         requireBelowMigrationLimit(requested.size()
-                + migrations.stream().filter(each -> !each.state().isOver()).count());
+                + migrations.stream().filter(each -> !each.state().isFinished()).count());
         for (var migration : requested) {
             requireNotMigrating(migration);
         }
         for (var migration : requested) {
             migrations.removeIf(former ->
-                    former.name.equals(migration.name) && former.state().isOver());
+                    former.name.equals(migration.name) && former.state().isFinished());
             migrations.addFirst(migration);
         }
-        SlotMigration.trimHistory(migrations, HISTORY_MAX);
+        SlotMigration.trimHistory(migrations, REMEMBERED_MIGRATIONS_MAX);
         startThreadIfNeeded();
     }
 
     /// @throws CommandException if so many migrations may not be unfinished at once
     static void requireBelowMigrationLimit(long count) {
-        if (count > HISTORY_MAX) {
-            throw CommandException.error("At most " + HISTORY_MAX + " slot migrations can be in progress");
+        if (count > REMEMBERED_MIGRATIONS_MAX) {
+            throw CommandException.error(
+                    "At most " + REMEMBERED_MIGRATIONS_MAX + " slot migrations can be in progress");
         }
     }
 
     @GuardedBy("this")
     private void requireNotMigrating(SlotMigration requested) {
         for (var other : migrations) {
-            var common = requested.remainingSlots();
-            common.and(other.remainingSlots());
-            if (!other.state().isOver() && !common.isEmpty()) {
-                throw CommandException.error("I am already migrating slot " + common.nextSetBit(0));
+            var overlappingSlots = requested.remainingSlots();
+            overlappingSlots.and(other.remainingSlots());
+            if (!other.state().isFinished() && !overlappingSlots.isEmpty()) {
+                throw CommandException.error("I am already migrating slot " + overlappingSlots.nextSetBit(0));
             }
         }
     }
@@ -240,7 +242,7 @@ public final class SlotMigrations implements AutoCloseable {
 
     /// Whether any migration is unfinished.
     boolean hasUnfinishedMigration() {
-        return migrationsNewestFirst().stream().anyMatch(each -> !each.state().isOver());
+        return migrationsNewestFirst().stream().anyMatch(each -> !each.state().isFinished());
     }
 
     /// Cancels the unfinished migrations with this name. Slots that have moved stay with the target.
@@ -249,7 +251,7 @@ public final class SlotMigrations implements AutoCloseable {
     /// @return for each of them, the result of [SlotMigration#cancel(long)]
     List<CompletableFuture<@Nullable String>> cancel(String name) {
         return migrationsNewestFirst().stream()
-                .filter(each -> !each.state().isOver() && (name.isEmpty() || each.name.equals(name)))
+                .filter(each -> !each.state().isFinished() && (name.isEmpty() || each.name.equals(name)))
                 .map(each -> each.cancel(clock.nowMs()))
                 .toList();
     }
@@ -258,8 +260,10 @@ public final class SlotMigrations implements AutoCloseable {
     /// restarted. Also limits the wait for a change of owner. Called periodically.
     public void tick() {
         slotFreeze.failCommandsIfTimedOut();
-        var slots = servingState.slotMap();
-        if (slots.isMaster() && !servingState.hasRestriction(ServingState.REPLICA) && outgoingTransfer(slots) != null) {
+        var slotMap = servingState.slotMap();
+        if (slotMap.isMaster()
+                && !servingState.hasRestriction(ServingState.REPLICA)
+                && outgoingTransfer(slotMap) != null) {
             startThreadIfNeeded();
         }
     }
@@ -272,7 +276,7 @@ public final class SlotMigrations implements AutoCloseable {
                 } catch (RuntimeException failure) {
                     LOG.log(Level.SEVERE, "A migration of slots has failed", failure);
                     next.enterState(SlotMigration.State.FAILED, "an error of the node: see its log", clock.nowMs());
-                    next.endOwnerChange(clock.nowMs());
+                    next.endOwnershipCommit(clock.nowMs());
                 }
             }
         } catch (InterruptedException closing) {
@@ -287,10 +291,10 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     private synchronized @Nullable SlotMigration oldestUnfinished() {
-        var waiting = migrations.descendingIterator();
-        while (waiting.hasNext()) {
-            var migration = waiting.next();
-            if (!migration.state().isOver()) {
+        var oldestFirst = migrations.descendingIterator();
+        while (oldestFirst.hasNext()) {
+            var migration = oldestFirst.next();
+            if (!migration.state().isFinished()) {
                 return migration;
             }
         }
@@ -300,53 +304,55 @@ public final class SlotMigrations implements AutoCloseable {
 
     private void move(SlotMigration migration) throws InterruptedException {
         migration.enterState(SlotMigration.State.MOVING, "", clock.nowMs());
-        longestPauseNs = 0;
+        longestWritePauseNs = 0;
         var target = servingState.slotMap().node(migration.targetNodeId);
         if (target == null) {
             migration.enterState(SlotMigration.State.FAILED, "Unknown node " + migration.targetNodeId, clock.nowMs());
             return;
         }
-        int failures = 0;
-        var limit = new RateLimit(migration.bytesPerSecondMax, MonotonicClock.SYSTEM);
-        var channel = peers.builderFor(target)
+        int consecutiveFailures = 0;
+        var rateLimit = new RateLimit(migration.bytesPerSecondMax, MonotonicClock.SYSTEM);
+        var channel = peerChannels
+                .builderFor(target)
                 .disableRetry()
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .build();
         try {
             while (true) {
-                var slots = servingState.slotMap();
-                var left = remainingSlots(migration, slots);
-                if (left.isEmpty()) {
+                var slotMap = servingState.slotMap();
+                var remainingSlots = remainingSlots(migration, slotMap);
+                if (remainingSlots.isEmpty()) {
                     break;
                 }
-                if (migration.state().isOver()) {
+                if (migration.state().isFinished()) {
                     return;
                 }
-                if (left.stream().noneMatch(slots::belongsToOwnShard)) {
+                if (remainingSlots.stream().noneMatch(slotMap::belongsToOwnShard)) {
                     migration.enterState(
                             SlotMigration.State.FAILED,
                             "Slots are not served by this node any more: "
-                                    + SlotRanges.format(SlotRanges.fromBitSet(left)),
+                                    + SlotRanges.format(SlotRanges.fromBitSet(remainingSlots)),
                             clock.nowMs());
                     return;
                 }
-                var reason = moveBatch(left, slots, migration, limit, channel);
-                migration.endOwnerChange(clock.nowMs());
-                if (reason == null) {
-                    failures = 0;
-                } else if (++failures >= (reason.contains("OOM ") ? OOM_ATTEMPTS_MAX : ATTEMPTS_MAX)) {
-                    fail(migration, reason);
+                var failureReason = moveBatch(remainingSlots, slotMap, migration, rateLimit, channel);
+                migration.endOwnershipCommit(clock.nowMs());
+                if (failureReason == null) {
+                    consecutiveFailures = 0;
+                } else if (++consecutiveFailures
+                        >= (failureReason.contains("OOM ") ? OOM_ATTEMPTS_MAX : ATTEMPTS_MAX)) {
+                    fail(migration, failureReason);
                     return;
                 } else {
-                    migration.recordFailedAttempt(reason);
+                    migration.recordFailedAttempt(failureReason);
                     Thread.sleep(RETRY_DELAY_MS);
                 }
             }
         } finally {
             channel.shutdownNow();
         }
-        migration.recordPause(TimeUnit.NANOSECONDS.toMillis(longestPauseNs));
+        migration.recordWritePause(TimeUnit.NANOSECONDS.toMillis(longestWritePauseNs));
         migration.enterState(SlotMigration.State.SUCCESS, "", clock.nowMs());
         LOG.log(
                 Level.INFO,
@@ -356,7 +362,7 @@ public final class SlotMigrations implements AutoCloseable {
                     target.getHost(),
                     Integer.toString(target.getPort()),
                     Long.toString(migration.movedKeyCount()),
-                    Long.toString(TimeUnit.NANOSECONDS.toMillis(longestPauseNs))
+                    Long.toString(TimeUnit.NANOSECONDS.toMillis(longestWritePauseNs))
                 });
     }
 
@@ -371,35 +377,41 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @return the reason why they have not moved; null if they have
     private @Nullable String moveBatch(
-            BitSet left, SlotMap slots, SlotMigration migration, RateLimit limit, ManagedChannel channel)
+            BitSet remainingSlots,
+            SlotMap slotMap,
+            SlotMigration migration,
+            RateLimit rateLimit,
+            ManagedChannel channel)
             throws InterruptedException {
-        SlotLoadsReply target;
+        SlotLoadsReply targetLoads;
         try {
-            target = fetchSlotLoads(channel);
+            targetLoads = fetchSlotLoads(channel);
         } catch (StatusRuntimeException unanswered) {
             return "the target does not answer: " + PeerErrors.describe(unanswered);
         }
-        var batch = nextBatch(
-                left, slots, target.hasRoomBytes() ? Math.max(BATCH_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
-        var refusal =
-                OrphanedKeys.refusalReason(batch, servingState.slotMap(), migration.targetNodeId, target.getKeysList());
+        var batch = nextBatchOfSlots(
+                remainingSlots,
+                slotMap,
+                targetLoads.hasRoomBytes() ? Math.max(BATCH_BYTES_MIN, targetLoads.getRoomBytes()) : Long.MAX_VALUE);
+        var refusal = OrphanedKeys.refusalReason(
+                batch, servingState.slotMap(), migration.targetNodeId, targetLoads.getKeysList());
         if (!refusal.isEmpty()) {
             fail(migration, refusal);
             return refusal;
         }
-        long keys = batch.stream()
-                .mapToLong(slot -> keyspace.keyCount(SlotReceiver.DATABASE, slot))
+        long keyCount = batch.stream()
+                .mapToLong(slot -> keyspace.keyCount(SlotReceiver.CLUSTER_DATABASE, slot))
                 .sum();
-        var reason = transfer(batch, migration, limit, channel);
-        if (reason == null) {
-            migration.recordMovedSlots(batch, keys, clock.nowMs());
+        var failureReason = transfer(batch, migration, rateLimit, channel);
+        if (failureReason == null) {
+            migration.recordMovedSlots(batch, keyCount, clock.nowMs());
         }
-        return reason;
+        return failureReason;
     }
 
-    private static SlotLoadsReply fetchSlotLoads(ManagedChannel target) {
+    private static SlotLoadsReply fetchSlotLoads(ManagedChannel targetChannel) {
         try {
-            return SlotBalanceGrpc.newBlockingStub(target)
+            return SlotBalanceGrpc.newBlockingStub(targetChannel)
                     .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
         } catch (StatusRuntimeException unanswered) {
@@ -411,18 +423,18 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// The next slots to move: at least one, even if it is larger than `bytesMax`.
-    private BitSet nextBatch(BitSet left, SlotMap slots, long bytesMax) {
+    private BitSet nextBatchOfSlots(BitSet remainingSlots, SlotMap slotMap, long bytesMax) {
         var batch = new BitSet();
-        long count = 0;
+        long keyCount = 0;
         long bytes = 0;
         try (var sizes = new SlotSizes(keyspace)) {
-            for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
-                if (!slots.belongsToOwnShard(slot)) {
+            for (int slot = remainingSlots.nextSetBit(0); slot >= 0; slot = remainingSlots.nextSetBit(slot + 1)) {
+                if (!slotMap.belongsToOwnShard(slot)) {
                     continue; // another command has moved it
                 }
-                count += keyspace.keyCount(SlotReceiver.DATABASE, slot);
+                keyCount += keyspace.keyCount(SlotReceiver.CLUSTER_DATABASE, slot);
                 bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.estimateBytes(slot);
-                if ((count > BATCH_KEYS_MAX || bytes > bytesMax) && !batch.isEmpty()) {
+                if ((keyCount > KEYS_PER_BATCH_MAX || bytes > bytesMax) && !batch.isEmpty()) {
                     break;
                 }
                 batch.set(slot);
@@ -432,12 +444,12 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// The slots that the target does not have yet. Another command may have moved some of them.
-    private BitSet remainingSlots(SlotMigration migration, SlotMap slots) {
-        var target = slots.shardOfNode(migration.targetNodeId);
-        var arrived = migration.remainingSlots();
-        arrived.and(SlotRanges.of(target == null ? List.of() : target.getSlotsList()));
-        if (!arrived.isEmpty()) {
-            migration.recordMovedSlots(arrived, 0, clock.nowMs());
+    private BitSet remainingSlots(SlotMigration migration, SlotMap slotMap) {
+        var targetShard = slotMap.shardOfNode(migration.targetNodeId);
+        var arrivedSlots = migration.remainingSlots();
+        arrivedSlots.and(SlotRanges.of(targetShard == null ? List.of() : targetShard.getSlotsList()));
+        if (!arrivedSlots.isEmpty()) {
+            migration.recordMovedSlots(arrivedSlots, 0, clock.nowMs());
         }
         return migration.remainingSlots();
     }
@@ -445,24 +457,25 @@ public final class SlotMigrations implements AutoCloseable {
     /// Moves some slots.
     ///
     /// @return the reason why they have not moved; null if they have
-    private @Nullable String transfer(BitSet batch, SlotMigration migration, RateLimit limit, ManagedChannel channel)
+    private @Nullable String transfer(
+            BitSet batch, SlotMigration migration, RateLimit rateLimit, ManagedChannel channel)
             throws InterruptedException {
-        var begun = propose(TransferSlots.newBuilder()
+        var beginReply = propose(TransferSlots.newBuilder()
                 .setStep(Step.BEGIN)
                 .setTargetId(migration.targetNodeId)
                 .addAllSlots(SlotRanges.fromBitSet(batch)));
-        if (!begun.getAccepted()) {
-            return begun.getReason();
+        if (!beginReply.getAccepted()) {
+            return beginReply.getReason();
         }
-        var slots = new SlotMap(begun.getMap(), servingState.slotMap().ownNodeId());
-        var transfer = outgoingTransfer(slots);
-        var own = slots.shardOfNode(slots.ownNodeId());
+        var slotMap = new SlotMap(beginReply.getMap(), servingState.slotMap().ownNodeId());
+        var transfer = outgoingTransfer(slotMap);
+        var own = slotMap.shardOfNode(slotMap.ownNodeId());
         if (transfer == null || own == null) {
             return "this node is not the master of its shard any more";
         }
-        var receiver = slots.shardOfNode(migration.targetNodeId);
-        if (receiver != null && receiver.getSlotsCount() == 0) {
-            var refusal = FunctionCopy.sendFunctions(internalClients, channel, begun.getMap(), transfer);
+        var targetShard = slotMap.shardOfNode(migration.targetNodeId);
+        if (targetShard != null && targetShard.getSlotsCount() == 0) {
+            var refusal = FunctionCopy.sendFunctions(internalClients, channel, beginReply.getMap(), transfer);
             if (!refusal.isEmpty()) {
                 return "the target rejected the functions of this node: " + refusal;
             }
@@ -472,12 +485,14 @@ public final class SlotMigrations implements AutoCloseable {
                 keyspace,
                 journal,
                 commandTable.get(),
-                longCommands,
+                longRunningCommands,
                 channel,
-                begun.getMap(),
+                beginReply.getMap(),
                 transfer,
-                limit,
-                () -> migration.state().isOver() || hasFailedOver(migration) || slotFreeze.hasTimedOut())) {
+                rateLimit,
+                () -> migration.state().isFinished()
+                        || hasEitherShardFailedOver(migration)
+                        || slotFreeze.hasTimedOut())) {
             for (int slot = batch.nextSetBit(0); slot >= 0; slot = batch.nextSetBit(slot + 1)) {
                 sender.sendSlot(slot);
             }
@@ -496,13 +511,13 @@ public final class SlotMigrations implements AutoCloseable {
             if (slotFreeze.hasTimedOut()) {
                 return "the target did not confirm the last changes within cluster-slot-migration-write-pause-timeout";
             }
-            return hasFailedOver(migration)
+            return hasEitherShardFailedOver(migration)
                     ? "one of the shards has another master"
                     : String.valueOf(failed.getMessage());
         } catch (UncheckedIOException noMemory) {
             return String.valueOf(noMemory.getMessage());
         } finally {
-            longestPauseNs = Math.max(longestPauseNs, slotFreeze.unfreeze());
+            longestWritePauseNs = Math.max(longestWritePauseNs, slotFreeze.unfreezeAndGetPauseNs());
         }
     }
 
@@ -520,20 +535,22 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @throws IOException if they do not, or if the migration was cancelled meanwhile
     private void awaitSentinelMajority(SlotMigration migration) throws IOException {
-        var reply = controlLink.proposeAndWait(Proposal.newBuilder()
+        var reply = sentinelLink.proposeAndWait(Proposal.newBuilder()
                 .setAssign(AssignSlots.newBuilder().setNodeId(migration.sourceNodeId))
                 .build());
-        if (!reply.getAccepted() || migration.state().isOver()) {
+        if (!reply.getAccepted() || migration.state().isFinished()) {
             throw new IOException(reply.getAccepted() ? "cancelled" : reply.getReason());
         }
     }
 
     /// Whether the source or the target is not a master any more. The transfer cannot be committed then, so clients
     /// must not wait for the answer of a target that hangs.
-    private boolean hasFailedOver(SlotMigration migration) {
-        var slots = servingState.slotMap();
-        var receiver = slots.shardOfNode(migration.targetNodeId);
-        return !slots.isMaster() || receiver == null || !receiver.getMaster().equals(migration.targetNodeId);
+    private boolean hasEitherShardFailedOver(SlotMigration migration) {
+        var slotMap = servingState.slotMap();
+        var targetShard = slotMap.shardOfNode(migration.targetNodeId);
+        return !slotMap.isMaster()
+                || targetShard == null
+                || !targetShard.getMaster().equals(migration.targetNodeId);
     }
 
     /// Holds back commands on the slots, and waits for those in progress.
@@ -541,15 +558,15 @@ public final class SlotMigrations implements AutoCloseable {
     /// @return false if a slow command has not ended in time. Other clients should not wait for it
     private boolean tryFreeze(SlotTransfer transfer, BitSet slots, long waitMs) {
         slotFreeze.freeze(transfer.getSlotsList());
-        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
-        return awaitRunningCommands(slots, () -> System.nanoTime() - endNs > 0 || slotFreeze.hasTimedOut());
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
+        return awaitRunningCommands(slots, () -> System.nanoTime() - deadlineNs > 0 || slotFreeze.hasTimedOut());
     }
 
     /// Serves the frozen slots again, and waits for the commands in progress.
     private void awaitSlowCommands(BitSet slots, SlotMigration migration) throws IOException {
-        longestPauseNs = Math.max(longestPauseNs, slotFreeze.unfreeze());
+        longestWritePauseNs = Math.max(longestWritePauseNs, slotFreeze.unfreezeAndGetPauseNs());
         migration.enterState(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
-        if (!awaitRunningCommands(slots, () -> migration.state().isOver() || hasFailedOver(migration))) {
+        if (!awaitRunningCommands(slots, () -> migration.state().isFinished() || hasEitherShardFailedOver(migration))) {
             throw new IOException("cancelled");
         }
     }
@@ -565,7 +582,7 @@ public final class SlotMigrations implements AutoCloseable {
     /// @return the reason why the slots have not moved; null if they have
     private @Nullable String commit(
             SlotMigration migration, SlotTransfer transfer, long sourceEpoch, long targetEpoch) {
-        if (!migration.tryBeginOwnerChange()) {
+        if (!migration.tryBeginOwnershipCommit()) {
             return "cancelled";
         }
         slotFreeze.beforeCommit(migration);
@@ -581,8 +598,8 @@ public final class SlotMigrations implements AutoCloseable {
         while (!isClosed() && servingState.slotMap().isMaster() && !cancelTransfer(transfer)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MS));
         }
-        int first = transfer.getSlots(0).getFirst();
-        return servingState.slotMap().belongsToOwnShard(first) ? reason : null;
+        int firstSlot = transfer.getSlots(0).getFirst();
+        return servingState.slotMap().belongsToOwnShard(firstSlot) ? reason : null;
     }
 
     /// Asks the sentinels to cancel the transfer.
@@ -594,22 +611,22 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     private void cancelAbandonedTransfer() {
-        var left = outgoingTransfer(servingState.slotMap());
-        if (left != null) {
-            cancelTransfer(left);
+        var abandonedTransfer = outgoingTransfer(servingState.slotMap());
+        if (abandonedTransfer != null) {
+            cancelTransfer(abandonedTransfer);
         }
     }
 
     private ProposalReply propose(TransferSlots.Builder change) {
-        return controlLink.proposeAndWait(Proposal.newBuilder()
+        return sentinelLink.proposeAndWait(Proposal.newBuilder()
                 .setTransfer(change.setSourceId(servingState.slotMap().ownNodeId()))
                 .build());
     }
 
     /// The transfer that this node's shard has begun.
-    private static @Nullable SlotTransfer outgoingTransfer(SlotMap slots) {
-        var own = slots.shardOfNode(slots.ownNodeId());
-        return slots.clusterMap().getTransfersList().stream()
+    private static @Nullable SlotTransfer outgoingTransfer(SlotMap slotMap) {
+        var own = slotMap.shardOfNode(slotMap.ownNodeId());
+        return slotMap.clusterMap().getTransfersList().stream()
                 .filter(transfer -> own != null && transfer.getSource().equals(own.getId()))
                 .findFirst()
                 .orElse(null);

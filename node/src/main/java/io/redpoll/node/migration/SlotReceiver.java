@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 /// The source deletes its copy after this node has confirmed the keys. So if this shard has replicas, one of
 /// them must have the keys before the confirmation. Otherwise they must be in the append-only file, if there is one.
 public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
-    static final int DATABASE = 0;
+    static final int CLUSTER_DATABASE = 0;
 
     /// The timeout for writing to disk and to a replica. Clients of the source may be waiting.
     private static final long DURABILITY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
@@ -76,7 +76,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     private final Semaphore durabilityWaitPermits = new Semaphore(DURABILITY_WAITS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
-    private final HeapAccount parsedCommandsHeap = HeapBudget.COMMANDS.openAccount();
+    private final HeapAccount parsedCommandsHeapAccount = HeapBudget.COMMANDS.openAccount();
     private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
@@ -87,7 +87,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private final LongPredicate isPositionDurable;
 
     /// The calls that are processing a message at the moment, each with a future that completes afterwards.
-    private final Map<Receiving, CompletableFuture<@Nullable Void>> callsProcessingMessage = new ConcurrentHashMap<>();
+    private final Map<Receiving, CompletableFuture<@Nullable Void>> messageCompletionByCall = new ConcurrentHashMap<>();
 
     /// @param flushCount how many commands have emptied a database or swapped it with another
     /// @param applyClusterMap applies a cluster map from the source; returns when it is in use
@@ -135,16 +135,16 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @return null on success, otherwise the reason for the failure
     private @Nullable String deleteKeysInDoubt(DeleteCopiesRequest request) {
-        long masterPeriod = servingState.masterGeneration();
-        var slots = servingState.slotMap();
-        var move = slots.moveOfSlot(request.getSlot());
-        if (move == null
-                || move.getBegan() != request.getMoveBegan()
-                || !slots.stateOf(move.getSlot()).isImporting()) {
+        long masterGenerationAtStart = servingState.masterGeneration();
+        var slotMap = servingState.slotMap();
+        var slotMove = slotMap.ongoingMoveOfSlot(request.getSlot());
+        if (slotMove == null
+                || slotMove.getBegan() != request.getMoveBegan()
+                || !slotMap.stateOf(slotMove.getSlot()).isImporting()) {
             return "the slot is not moving to this node";
         }
-        var source = slots.shard(move.getSource());
-        if (source != null && source.getEpoch() > request.getSourceEpoch()) {
+        var sourceShard = slotMap.shard(slotMove.getSource());
+        if (sourceShard != null && sourceShard.getEpoch() > request.getSourceEpoch()) {
             return "the source has a newer master";
         }
         try (var client = internalClients.open()) {
@@ -161,7 +161,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         if (!awaitDurable(journal.end())) {
             return NOT_DURABLE_ERROR;
         }
-        return masterPeriod != 0 && masterPeriod == servingState.masterGeneration()
+        return masterGenerationAtStart != 0 && masterGenerationAtStart == servingState.masterGeneration()
                 ? null
                 : "this node is not the master of the target shard";
     }
@@ -171,12 +171,12 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @return null on success, otherwise the reason for the failure
     public @Nullable String deleteStaleCopies(int slot) {
-        long masterPeriod = servingState.masterGeneration();
+        long masterGenerationAtStart = servingState.masterGeneration();
         var requested = new BitSet();
         requested.set(slot);
         awaitEarlierTransfers(requested, servingState.slotMap().version());
         try {
-            if (keyspace.keyCount(DATABASE, slot) > 0) {
+            if (keyspace.keyCount(CLUSTER_DATABASE, slot) > 0) {
                 staleKeyCleaner.deleteStaleKeys(slot);
             }
         } catch (TooManyClientsException e) {
@@ -188,9 +188,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         if (!awaitDurable(journal.end())) {
             return NOT_DURABLE_ERROR;
         }
-        boolean isAnyLeft =
-                servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.keyCount(DATABASE, slot) > 0;
-        return masterPeriod == 0 || masterPeriod != servingState.masterGeneration() || isAnyLeft
+        boolean hasRemainingKeys = servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY
+                && keyspace.keyCount(CLUSTER_DATABASE, slot) > 0;
+        return masterGenerationAtStart == 0
+                        || masterGenerationAtStart != servingState.masterGeneration()
+                        || hasRemainingKeys
                 ? "the target cannot delete its old copies of keys in hash slot " + slot + " now, try again"
                 : null;
     }
@@ -198,20 +200,20 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// Waits until no earlier transfer changes keys in these slots. A transfer notices only between two messages that
     /// it is over, and one message may take long: it has a large value, or writes are paused.
     ///
-    /// @param version transfers that began before this version of the cluster map are waited for
-    private void awaitEarlierTransfers(BitSet slots, long version) {
-        callsProcessingMessage.forEach((other, processed) -> {
-            if (other.isEarlierTransferOf(slots, version)) {
+    /// @param mapVersion transfers that began before this version of the cluster map are waited for
+    private void awaitEarlierTransfers(BitSet slots, long mapVersion) {
+        messageCompletionByCall.forEach((other, processed) -> {
+            if (other.isEarlierTransferOf(slots, mapVersion)) {
                 processed.join();
             }
         });
     }
 
     private final class Receiving implements StreamObserver<SlotData> {
-        private final StreamObserver<SlotsReceived> reply;
+        private final StreamObserver<SlotsReceived> replyStream;
 
         /// Null before the first message, and when the call is over.
-        private @Nullable InternalClient client;
+        private @Nullable InternalClient internalClient;
 
         /// The version of the cluster map in which the transfer began.
         private volatile long beganAtMapVersion;
@@ -221,95 +223,97 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         /// This node's `ServingState.masterGeneration()` when the transfer began. If that value changes, some
         /// received keys may have been lost.
-        private long masterGeneration;
+        private long masterGenerationAtStart;
 
         /// The number of flushes before the first key arrived.
         private long flushCountAtStart;
 
-        private long ownBufferedBytes;
+        private long bytesBufferedByThisCall;
         private boolean hasReceivedClusterMap;
 
-        Receiving(StreamObserver<SlotsReceived> reply) {
-            this.reply = reply;
+        Receiving(StreamObserver<SlotsReceived> replyStream) {
+            this.replyStream = replyStream;
         }
 
         @Override
         public void onNext(SlotData data) {
-            var processed = new CompletableFuture<@Nullable Void>();
-            callsProcessingMessage.put(this, processed);
+            var messageProcessed = new CompletableFuture<@Nullable Void>();
+            messageCompletionByCall.put(this, messageProcessed);
             try {
                 processMessage(data);
             } finally {
-                callsProcessingMessage.remove(this);
-                processed.complete(null);
+                messageCompletionByCall.remove(this);
+                messageProcessed.complete(null);
             }
         }
 
-        boolean isEarlierTransferOf(BitSet slots, long version) {
-            return arrivingSlots.intersects(slots) && beganAtMapVersion < version;
+        boolean isEarlierTransferOf(BitSet slots, long mapVersion) {
+            return arrivingSlots.intersects(slots) && beganAtMapVersion < mapVersion;
         }
 
         private void processMessage(SlotData data) {
             if (data.hasMap()) {
                 if (hasReceivedClusterMap) {
                     // With another version, this call could wait for a transfer that waits for it.
-                    refuseIfFailed(client == null ? "" : "the call has already begun a transfer");
+                    refuseIfFailed(internalClient == null ? "" : "the call has already begun a transfer");
                     return;
                 }
                 hasReceivedClusterMap = true;
                 applyClusterMap.accept(data.getMap());
                 try {
-                    client = internalClients.open().disableExpiry();
+                    internalClient = internalClients.open().disableExpiry();
                 } catch (TooManyClientsException e) {
                     refuseIfFailed(ErrorText.of(e));
                     return;
                 }
                 beganAtMapVersion = data.getBegan();
-                masterGeneration = servingState.masterGeneration();
-                refuseIfFailed(begin(client));
+                masterGenerationAtStart = servingState.masterGeneration();
+                refuseIfFailed(begin(internalClient));
                 flushCountAtStart = flushCount.getAsLong();
             }
-            if (client != null) {
-                refuseIfFailed(keyLossReason(servingState.slotMap()));
+            if (internalClient != null) {
+                refuseIfFailed(reasonKeysMayBeLost(servingState.slotMap()));
             }
-            if (client != null
+            if (internalClient != null
                     && !data.getCommands().isEmpty()
                     && !tryReserveBufferMemory(data.getCommands().size())) {
                 refuseIfFailed(NO_MEMORY_ERROR);
             }
-            if (client != null && !data.getCommands().isEmpty()) {
-                client.commandBuffer()
+            if (internalClient != null && !data.getCommands().isEmpty()) {
+                internalClient
+                        .commandBuffer()
                         .appendAndRelease(
                                 Unpooled.directBuffer(data.getCommands().size())
                                         .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
-                    refuseIfFailed(reserveHeapAndRunCommands(client));
+                    refuseIfFailed(reserveHeapAndRunCommands(internalClient));
                     releaseBufferMemory();
                 }
             }
-            if (client != null && data.getConfirm()) {
-                confirm(client);
+            if (internalClient != null && data.getConfirm()) {
+                confirm(internalClient);
             }
         }
 
         /// Returns whether the commands fit. They need room for three more copies: the data, a record, the journal.
         private boolean tryReserveBufferMemory(int bytes) {
-            ownBufferedBytes += bytes;
-            long total = bufferedBytes.addAndGet(bytes);
-            return total <= BUFFERED_BYTES_MAX && awaitMemoryRoom(MemoryCeiling.PROCESS, 3 * total);
+            bytesBufferedByThisCall += bytes;
+            long totalBufferedBytes = bufferedBytes.addAndGet(bytes);
+            return totalBufferedBytes <= BUFFERED_BYTES_MAX
+                    && awaitMemoryRoom(MemoryCeiling.PROCESS, 3 * totalBufferedBytes);
         }
 
         private void releaseBufferMemory() {
-            bufferedBytes.addAndGet(-ownBufferedBytes);
-            ownBufferedBytes = 0;
+            bufferedBytes.addAndGet(-bytesBufferedByThisCall);
+            bytesBufferedByThisCall = 0;
         }
 
         /// The reason why received keys may have been lost, so that the copy must start again; empty if none were lost.
-        private String keyLossReason(SlotMap slots) {
-            if (incomingTransfer(slots, beganAtMapVersion) == null) {
+        private String reasonKeysMayBeLost(SlotMap slotMap) {
+            if (incomingTransfer(slotMap, beganAtMapVersion) == null) {
                 return TRANSFER_ENDED_ERROR; // the source was suspended, or a shard has another master
             }
-            if (servingState.masterGeneration() != masterGeneration) {
+            if (servingState.masterGeneration() != masterGenerationAtStart) {
                 return "this node is not the master of the target shard any more";
             }
             return flushCount.getAsLong() == flushCountAtStart
@@ -322,16 +326,16 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 refuseIfFailed(NOT_DURABLE_ERROR);
                 return;
             }
-            var slots = servingState.slotMap();
-            var loss = keyLossReason(slots);
-            if (!loss.isEmpty()) {
-                refuseIfFailed(loss);
+            var slotMap = servingState.slotMap();
+            var keyLossReason = reasonKeysMayBeLost(slotMap);
+            if (!keyLossReason.isEmpty()) {
+                refuseIfFailed(keyLossReason);
                 return;
             }
-            var own = slots.shardOfNode(slots.ownNodeId());
-            servingState.recordConfirmedMigration();
-            reply.onNext(SlotsReceived.newBuilder()
-                    .setEpoch(own == null ? 0 : own.getEpoch())
+            var ownShard = slotMap.shardOfNode(slotMap.ownNodeId());
+            servingState.recordConfirmedSlotImport();
+            replyStream.onNext(SlotsReceived.newBuilder()
+                    .setEpoch(ownShard == null ? 0 : ownShard.getEpoch())
                     .build());
         }
 
@@ -356,7 +360,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// Deletes keys that remain from an earlier attempt.
         private String deleteOldKeys(InternalClient writer, int slot) {
             var refusal = "";
-            while (refusal.isEmpty() && writer.bufferUnlinkOfSlotKeys(DATABASE, slot) > 0) {
+            while (refusal.isEmpty() && writer.bufferUnlinkOfSlotKeys(CLUSTER_DATABASE, slot) > 0) {
                 refusal = run(writer);
             }
             return refusal;
@@ -364,7 +368,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private String reserveHeapAndRunCommands(InternalClient writer) {
             long bytes = writer.parsingHeapBytesMax();
-            if (!awaitCondition(MEMORY_WAIT_TIMEOUT_NS, () -> parsedCommandsHeap.tryCharge(bytes))) {
+            if (!awaitCondition(MEMORY_WAIT_TIMEOUT_NS, () -> parsedCommandsHeapAccount.tryCharge(bytes))) {
                 return NO_MEMORY_ERROR;
             }
             try {
@@ -372,13 +376,14 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                                 () -> run(writer), Context.currentContextExecutor(MigrationThreads.POOL))
                         .join();
             } finally {
-                parsedCommandsHeap.release(bytes);
+                parsedCommandsHeapAccount.release(bytes);
             }
         }
 
         private static String run(InternalClient writer) {
             try {
-                var error = ReplyReader.firstError(writer.runAndCollectRepliesWhile(DATABASE, Receiving::mayContinue));
+                var error = ReplyReader.firstError(
+                        writer.runAndCollectRepliesWhile(CLUSTER_DATABASE, Receiving::checkAndClearReplies));
                 return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED_ERROR : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);
@@ -389,7 +394,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         /// Keeps the replies only if there is an error among them.
-        private static boolean mayContinue(RespWriter replies) {
+        private static boolean checkAndClearReplies(RespWriter replies) {
             if (!ReplyReader.firstError(replies).isEmpty()) {
                 return false;
             }
@@ -400,21 +405,21 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private void refuseIfFailed(String reason) {
             if (!reason.isEmpty()) {
                 releaseResources(); // first, because gRPC throws if the source has cancelled the call
-                reply.onNext(SlotsReceived.newBuilder().setRefusal(reason).build());
+                replyStream.onNext(SlotsReceived.newBuilder().setRefusal(reason).build());
                 endCall();
             }
         }
 
         @Override
         public void onCompleted() {
-            if (client != null) {
+            if (internalClient != null) {
                 endCall();
             }
         }
 
         private void endCall() {
             releaseResources();
-            reply.onCompleted();
+            replyStream.onCompleted();
         }
 
         @Override
@@ -424,22 +429,22 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private void releaseResources() {
             releaseBufferMemory();
-            if (client != null) {
-                client.close();
-                client = null;
+            if (internalClient != null) {
+                internalClient.close();
+                internalClient = null;
             }
         }
     }
 
     /// The transfer to this node's shard; null if there is none, or if this node is not the shard's master.
-    private @Nullable SlotTransfer incomingTransfer(SlotMap slots, long beganAtMapVersion) {
-        var own = slots.shardOfNode(slots.ownNodeId());
-        if (own == null || !slots.isMaster() || servingState.hasRestriction(ServingState.REPLICA)) {
+    private @Nullable SlotTransfer incomingTransfer(SlotMap slotMap, long beganAtMapVersion) {
+        var ownShard = slotMap.shardOfNode(slotMap.ownNodeId());
+        if (ownShard == null || !slotMap.isMaster() || servingState.hasRestriction(ServingState.REPLICA)) {
             return null;
         }
-        return slots.clusterMap().getTransfersList().stream()
+        return slotMap.clusterMap().getTransfersList().stream()
                 .filter(transfer -> transfer.getBegan() == beganAtMapVersion
-                        && transfer.getTarget().equals(own.getId()))
+                        && transfer.getTarget().equals(ownShard.getId()))
                 .findFirst()
                 .orElse(null);
     }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// One transfer of slots to the [SlotReceiver] of another master. Used by one thread.
 final class SlotSender implements AutoCloseable {
     /// How many elements are measured to estimate the size of a value.
-    private static final int SAMPLED_ELEMENTS = 16;
+    private static final int ELEMENTS_SAMPLED_FOR_SIZE = 16;
 
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
     private static final int CAUGHT_UP_THRESHOLD_BYTES = 64 << 10;
@@ -49,16 +49,16 @@ final class SlotSender implements AutoCloseable {
 
     private final Keyspace keyspace;
     private final Journal journal;
-    private final LongCommands longCommands;
+    private final LongCommands longRunningCommands;
     private final Access access;
     private final RateLimit rateLimit;
     private final RateLimit noRateLimit = new RateLimit(RateLimit.UNLIMITED, MonotonicClock.SYSTEM);
     private final BooleanSupplier isCancelled;
     private final Call receiverCall = new Call();
-    private final StreamObserver<SlotData> requests;
+    private final StreamObserver<SlotData> requestStream;
     private final MigrationBuffer migrationBuffer = new MigrationBuffer(MemoryCeiling.PROCESS);
-    private final SlotChanges changes;
-    private final NativeBytes keyBytes = new NativeBytes();
+    private final SlotChanges journalChanges;
+    private final NativeBytes keyNameBuffer = new NativeBytes();
 
     /// Begins the transfer.
     ///
@@ -72,21 +72,21 @@ final class SlotSender implements AutoCloseable {
             Keyspace keyspace,
             Journal journal,
             CommandTable table,
-            LongCommands longCommands,
+            LongCommands longRunningCommands,
             ManagedChannel target,
             ClusterMap map,
             SlotTransfer transfer,
             RateLimit rateLimit,
             BooleanSupplier isCancelled)
             throws IOException {
-        changes = new SlotChanges(journal, table, SlotRanges.of(transfer.getSlotsList()));
+        journalChanges = new SlotChanges(journal, table, SlotRanges.of(transfer.getSlotsList()));
         this.keyspace = keyspace;
         this.journal = journal;
-        this.longCommands = longCommands;
+        this.longRunningCommands = longRunningCommands;
         this.rateLimit = rateLimit;
         this.isCancelled = isCancelled;
-        requests = SlotReceiverGrpc.newStub(target).receive(receiverCall);
-        requests.onNext(
+        requestStream = SlotReceiverGrpc.newStub(target).receive(receiverCall);
+        requestStream.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
         access = keyspace.openAccess();
     }
@@ -95,17 +95,17 @@ final class SlotSender implements AutoCloseable {
     ///
     /// @throws IOException if the migration was cancelled, or must begin again
     void sendSlot(int slot) throws IOException, InterruptedException {
-        long position = 0;
+        long keyHashCursor = 0;
         do {
-            var selection = new KeySelection(position, migrationBuffer);
-            var slowCommand = lockSlot(slot);
+            var selection = new KeySelection(keyHashCursor, migrationBuffer);
+            var longCommandRegistration = lockSlot(slot);
             try {
                 do {
-                    position = access.keys().exportSlotBatch(slot, position, selection);
-                } while (position != 0 && !selection.isFull());
-                changes.onSlotKeysCopied(slot, position, selection.omittedKeys());
+                    keyHashCursor = access.keys().exportSlotBatch(slot, keyHashCursor, selection);
+                } while (keyHashCursor != 0 && !selection.shouldEndBatch());
+                journalChanges.onSlotKeysCopied(slot, keyHashCursor, selection.keysNotYetBuffered());
             } finally {
-                unlockSlot(slot, slowCommand);
+                unlockSlot(slot, longCommandRegistration);
             }
             sendBufferedIfFull(rateLimit);
             sendKeys(selection.postponedKeys(), rateLimit);
@@ -113,10 +113,10 @@ final class SlotSender implements AutoCloseable {
                 sendValueInParts(slot, name);
             }
             sendJournalChanges();
-            if (changes.hasManyStaleKeys()) {
-                sendKeys(changes.staleKeys(), noRateLimit);
+            if (journalChanges.hasManyKeysToCopyAgain()) {
+                sendKeys(journalChanges.keysToCopyAgain(), noRateLimit);
             }
-        } while (position != 0);
+        } while (keyHashCursor != 0);
     }
 
     /// Sends all changes so far.
@@ -124,35 +124,37 @@ final class SlotSender implements AutoCloseable {
     /// @return whether there were so many that sending them took a while
     /// @throws IOException if the migration was cancelled, or must begin again
     boolean sendChanges() throws IOException, InterruptedException {
-        long before = migrationBuffer.addedBytes();
+        long forwardedBytesBefore = migrationBuffer.forwardedCommandBytes();
         sendJournalChanges();
-        var stale = changes.staleKeys();
-        sendKeys(stale, noRateLimit);
-        return migrationBuffer.addedBytes() - before > CAUGHT_UP_THRESHOLD_BYTES || !stale.isEmpty();
+        var keysToCopyAgain = journalChanges.keysToCopyAgain();
+        sendKeys(keysToCopyAgain, noRateLimit);
+        return migrationBuffer.forwardedCommandBytes() - forwardedBytesBefore > CAUGHT_UP_THRESHOLD_BYTES
+                || !keysToCopyAgain.isEmpty();
     }
 
     private void sendJournalChanges() throws IOException, InterruptedException {
-        long end = journal.end();
-        while (changes.readChanges(end, migrationBuffer)) {
+        long endPosition = journal.end();
+        while (journalChanges.readChanges(endPosition, migrationBuffer)) {
             sendBufferedIfFull(noRateLimit);
         }
     }
 
     /// Copies keys, which replaces earlier copies.
-    private void sendKeys(List<byte[]> names, RateLimit withLimit) throws IOException, InterruptedException {
-        var bySlot = names.stream().collect(Collectors.groupingBy(HashSlot::of, TreeMap::new, Collectors.toList()));
-        for (var ofSlot : bySlot.entrySet()) {
-            int slot = ofSlot.getKey();
+    private void sendKeys(List<byte[]> keyNames, RateLimit sendRateLimit) throws IOException, InterruptedException {
+        var keyNamesBySlot =
+                keyNames.stream().collect(Collectors.groupingBy(HashSlot::of, TreeMap::new, Collectors.toList()));
+        for (var slotEntry : keyNamesBySlot.entrySet()) {
+            int slot = slotEntry.getKey();
             Queue<SizedKey> keys = null;
             do {
-                var slowCommand = lockSlot(slot);
+                var longCommandRegistration = lockSlot(slot);
                 try {
-                    keys = keys == null ? sortKeysLargestFirst(ofSlot.getValue()) : keys;
+                    keys = keys == null ? sortKeysLargestFirst(slotEntry.getValue()) : keys;
                     bufferNextKeys(keys);
                 } finally {
-                    unlockSlot(slot, slowCommand);
+                    unlockSlot(slot, longCommandRegistration);
                 }
-                sendBufferedIfFull(withLimit);
+                sendBufferedIfFull(sendRateLimit);
             } while (!keys.isEmpty());
         }
     }
@@ -160,10 +162,10 @@ final class SlotSender implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record SizedKey(byte[] name, long bytes) {}
 
-    private Queue<SizedKey> sortKeysLargestFirst(List<byte[]> names) {
-        return names.stream()
-                .map(name ->
-                        new SizedKey(name, access.keys().memoryUsageBytes(keyBytes.copyOf(name), SAMPLED_ELEMENTS)))
+    private Queue<SizedKey> sortKeysLargestFirst(List<byte[]> keyNames) {
+        return keyNames.stream()
+                .map(name -> new SizedKey(
+                        name, access.keys().memoryUsageBytes(keyNameBuffer.copyOf(name), ELEMENTS_SAMPLED_FOR_SIZE)))
                 .sorted(Comparator.comparingLong(SizedKey::bytes).reversed())
                 .collect(Collectors.toCollection(ArrayDeque::new));
     }
@@ -171,36 +173,37 @@ final class SlotSender implements AutoCloseable {
     /// Copies keys of a locked slot at the same moment, so that a command on several of them does not make them
     /// stale again. A value that fills the buffer may take twice its size of other keys with it.
     private void bufferNextKeys(Queue<SizedKey> keys) {
-        long bytesLeft = 3 * keys.element().bytes();
+        long byteBudget = 3 * keys.element().bytes();
         SizedKey next;
         do {
             var key = keys.remove();
             migrationBuffer.addUnlink(key.name());
-            access.keys().exportKey(keyBytes.copyOf(key.name()), migrationBuffer);
-            changes.onKeyCopied(key.name());
-            bytesLeft -= key.bytes();
+            access.keys().exportKey(keyNameBuffer.copyOf(key.name()), migrationBuffer);
+            journalChanges.onKeyCopied(key.name());
+            byteBudget -= key.bytes();
             next = keys.peek();
         } while (next != null
-                && (!migrationBuffer.isFull() || (next.bytes() < bytesLeft && migrationBuffer.hasRoom(next.bytes()))));
+                && (!migrationBuffer.shouldEndBatch()
+                        || (next.bytes() < byteBudget && migrationBuffer.hasRoom(next.bytes()))));
     }
 
     /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
     private void sendValueInParts(int slot, byte[] name) throws IOException, InterruptedException {
-        var copy = migrationBuffer.beginPartialCopy(keyBytes.copyOf(name), access);
+        var copy = migrationBuffer.beginPartialCopy(keyNameBuffer.copyOf(name), access);
         migrationBuffer.addUnlink(name);
         while (!copy.isCompleteOrAbandoned()) {
             sendJournalChanges();
-            var slowCommand = lockSlot(slot);
+            var longCommandRegistration = lockSlot(slot);
             try {
                 // A part contains the effects of all earlier commands, so it must follow them.
-                long end = journal.end();
-                while (changes.readChanges(end, migrationBuffer)) {
+                long endPosition = journal.end();
+                while (journalChanges.readChanges(endPosition, migrationBuffer)) {
                     requireNotCancelled();
                 }
                 copy.writePart();
-                changes.onValuePartCopied(copy);
+                journalChanges.onValuePartCopied(copy);
             } finally {
-                unlockSlot(slot, slowCommand);
+                unlockSlot(slot, longCommandRegistration);
             }
             sendBufferedIfFull(copy.hasExceededEstimatedParts() ? noRateLimit : rateLimit);
         }
@@ -209,20 +212,20 @@ final class SlotSender implements AutoCloseable {
     /// Locks a slot and registers the work as a slow command, because a value may be large. Event loops that need the
     /// slot serve other clients meanwhile.
     private LongCommands.Running lockSlot(int slot) {
-        var slowCommand = longCommands.registerRunningCommand(false);
+        var longCommandRegistration = longRunningCommands.registerRunningCommand(false);
         keyspace.locks().forLongCommands().lock(slot);
-        access.beginCommand(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
-        return slowCommand;
+        access.beginCommand(SlotReceiver.CLUSTER_DATABASE, Access.BEFORE_ANY_EXPIRY);
+        return longCommandRegistration;
     }
 
-    private void unlockSlot(int slot, LongCommands.Running slowCommand) {
+    private void unlockSlot(int slot, LongCommands.Running longCommandRegistration) {
         keyspace.locks().unlock(slot);
-        slowCommand.end();
+        longCommandRegistration.end();
     }
 
-    private void sendBufferedIfFull(RateLimit withLimit) throws IOException, InterruptedException {
-        if (migrationBuffer.isFull()) {
-            sendBuffered(withLimit);
+    private void sendBufferedIfFull(RateLimit sendRateLimit) throws IOException, InterruptedException {
+        if (migrationBuffer.shouldEndBatch()) {
+            sendBuffered(sendRateLimit);
         }
         requireNotCancelled();
     }
@@ -234,22 +237,23 @@ final class SlotSender implements AutoCloseable {
     }
 
     /// Sends all pieces, as fast as the target accepts them.
-    private void sendBuffered(RateLimit withLimit) throws IOException, InterruptedException {
-        for (var piece = migrationBuffer.takePiece(); piece != null; piece = migrationBuffer.takePiece()) {
+    private void sendBuffered(RateLimit sendRateLimit) throws IOException, InterruptedException {
+        for (var chunk = migrationBuffer.takeNextChunk(); chunk != null; chunk = migrationBuffer.takeNextChunk()) {
             try {
-                sendPiece(piece, withLimit);
+                sendChunk(chunk, sendRateLimit);
             } finally {
-                piece.release();
+                chunk.release();
             }
         }
     }
 
-    private void sendPiece(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
-        int size = piece.readableBytes();
-        for (int at = 0, length; at < size && !receiverCall.isEndedByTarget; at += length) {
-            length = Math.min(MESSAGE_BYTES_MAX, size - at);
+    private void sendChunk(ByteBuf chunk, RateLimit sendRateLimit) throws IOException, InterruptedException {
+        int chunkBytes = chunk.readableBytes();
+        for (int offset = 0, length; offset < chunkBytes && !receiverCall.isEndedByTarget; offset += length) {
+            length = Math.min(MESSAGE_BYTES_MAX, chunkBytes - offset);
             // The journal is read only between two values, and keeps the writes of all slots until then.
-            withLimit.acquire(length, () -> isCancelled.getAsBoolean() || changes.isFarBehind());
+            sendRateLimit.awaitPermitToSend(
+                    length, () -> isCancelled.getAsBoolean() || journalChanges.isJournalReaderFarBehind());
             while (!receiverCall.isReady() && !receiverCall.isEndedByTarget) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
@@ -258,9 +262,9 @@ final class SlotSender implements AutoCloseable {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_CHECK_INTERVAL_MS));
             }
             if (!receiverCall.isEndedByTarget) {
-                requests.onNext(SlotData.newBuilder()
-                        .setCommands(UnsafeByteOperations.unsafeWrap(piece.nioBuffer(at, length)))
-                        .setUnfinished(at + length < size)
+                requestStream.onNext(SlotData.newBuilder()
+                        .setCommands(UnsafeByteOperations.unsafeWrap(chunk.nioBuffer(offset, length)))
+                        .setUnfinished(offset + length < chunkBytes)
                         .build());
             }
         }
@@ -273,7 +277,7 @@ final class SlotSender implements AutoCloseable {
     SlotsReceived confirm() throws IOException, InterruptedException {
         sendBuffered(noRateLimit);
         if (!receiverCall.isEndedByTarget) {
-            requests.onNext(SlotData.newBuilder().setConfirm(true).build());
+            requestStream.onNext(SlotData.newBuilder().setConfirm(true).build());
         }
         var received = receiverCall.pollAnswer();
         while (received == null) {
@@ -287,7 +291,7 @@ final class SlotSender implements AutoCloseable {
     @Override
     public void close() {
         receiverCall.cancel();
-        changes.close();
+        journalChanges.close();
         migrationBuffer.close();
         access.close();
     }
@@ -303,9 +307,9 @@ final class SlotSender implements AutoCloseable {
         private volatile boolean isEndedByTarget;
 
         @Override
-        public void beforeStart(ClientCallStreamObserver<SlotData> beginning) {
-            stream = beginning;
-            beginning.setOnReadyHandler(() -> LockSupport.unpark(senderThread));
+        public void beforeStart(ClientCallStreamObserver<SlotData> requestStream) {
+            stream = requestStream;
+            requestStream.setOnReadyHandler(() -> LockSupport.unpark(senderThread));
         }
 
         boolean isReady() {

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 /// Safe for any thread.
 public final class StaleKeyCleaner {
     private static final Logger LOG = Logger.getLogger(StaleKeyCleaner.class.getName());
-    private static final int DATABASE = 0;
+    private static final int CLUSTER_DATABASE = 0;
     private static final int STATES_BLOCKING_CLEANUP = ServingState.REPLICA
             | ServingState.LOADING
             | ServingState.ANY_WRITE_PAUSE
@@ -31,7 +31,7 @@ public final class StaleKeyCleaner {
     private final ServingState servingState;
     private final Keyspace keyspace;
     private final InternalClients internalClients;
-    private final AtomicBoolean isRunning = new AtomicBoolean();
+    private final AtomicBoolean isCleanupRunning = new AtomicBoolean();
 
     public StaleKeyCleaner(ServingState servingState, Keyspace keyspace, InternalClients internalClients) {
         this.servingState = servingState;
@@ -43,23 +43,23 @@ public final class StaleKeyCleaner {
     public void startCleanupIfNeeded() {
         if (!servingState.hasRestriction(STATES_BLOCKING_CLEANUP)
                 && slotsWithStaleKeys().findAny().isPresent()
-                && isRunning.compareAndSet(false, true)) {
-            Thread.ofPlatform().name("old copies").daemon().start(this::deleteAll);
+                && isCleanupRunning.compareAndSet(false, true)) {
+            Thread.ofPlatform().name("old copies").daemon().start(this::deleteAllStaleKeys);
         }
     }
 
     /// The slots with old copies.
     private IntStream slotsWithStaleKeys() {
-        var slots = servingState.slotMap();
-        return slots.movedAwaySlots().filter(slot -> keyspace.keyCount(DATABASE, slot) > 0);
+        var slotMap = servingState.slotMap();
+        return slotMap.movedAwaySlots().filter(slot -> keyspace.keyCount(CLUSTER_DATABASE, slot) > 0);
     }
 
-    private void deleteAll() {
+    private void deleteAllStaleKeys() {
         try {
-            long count = deleteStaleKeys(slotsWithStaleKeys().toArray());
-            if (count > 0) {
+            long deletedKeyCount = deleteStaleKeys(slotsWithStaleKeys().toArray());
+            if (deletedKeyCount > 0) {
                 LOG.log(Level.INFO, "Deleted {0} old copies of keys that have moved to other shards", new Object[] {
-                    Long.toString(count)
+                    Long.toString(deletedKeyCount)
                 });
             }
         } catch (TooManyClientsException e) {
@@ -67,7 +67,7 @@ public final class StaleKeyCleaner {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            isRunning.set(false);
+            isCleanupRunning.set(false);
         }
     }
 
@@ -75,15 +75,17 @@ public final class StaleKeyCleaner {
     ///
     /// @return how many there were
     long deleteStaleKeys(int... slots) throws TooManyClientsException, InterruptedException {
-        long count = 0;
+        long deletedKeyCount = 0;
         try (var client = internalClients.open().restrictToMovedAwaySlots()) {
             for (int slot : slots) {
-                for (int some = deleteBatch(client, slot); some > 0; some = deleteBatch(client, slot)) {
-                    count += some;
+                for (int deletedInBatch = deleteBatch(client, slot);
+                        deletedInBatch > 0;
+                        deletedInBatch = deleteBatch(client, slot)) {
+                    deletedKeyCount += deletedInBatch;
                 }
             }
         }
-        return count;
+        return deletedKeyCount;
     }
 
     /// Returns the number of deleted keys; 0 if the slot is empty or moving back, or if writes are stopped.
@@ -92,11 +94,12 @@ public final class StaleKeyCleaner {
                 || servingState.hasRestriction(STATES_BLOCKING_CLEANUP)) {
             return 0;
         }
-        int count = client.bufferUnlinkOfSlotKeys(DATABASE, slot);
+        int count = client.bufferUnlinkOfSlotKeys(CLUSTER_DATABASE, slot);
         return count > 0 && tryUnlink(client) ? count : 0;
     }
 
     private static boolean tryUnlink(InternalClient client) throws InterruptedException {
-        return ReplyReader.firstError(client.runAndCollectReplies(DATABASE)).isEmpty();
+        return ReplyReader.firstError(client.runAndCollectReplies(CLUSTER_DATABASE))
+                .isEmpty();
     }
 }

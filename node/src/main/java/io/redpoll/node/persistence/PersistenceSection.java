@@ -40,7 +40,7 @@ public final class PersistenceSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         var writer = recovery.appendOnlyFile().writer();
         to.addField("loading", servingState.hasRestriction(ServingState.LOADING));
         to.addField("async_loading", 0);

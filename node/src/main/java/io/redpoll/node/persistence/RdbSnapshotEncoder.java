@@ -124,7 +124,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         }
 
         @Override
-        public boolean isFull() {
+        public boolean shouldEndBatch() {
             return size() >= FLUSH_THRESHOLD_BYTES;
         }
 

@@ -57,7 +57,7 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
         }
 
         @Override
-        public boolean isFull() {
+        public boolean shouldEndBatch() {
             return size() >= FLUSH_THRESHOLD_BYTES;
         }
 

@@ -13,15 +13,16 @@ import org.jspecify.annotations.Nullable;
 /// The role of this node at the moment, and its link to its master. Any thread may ask, without a lock.
 final class CurrentRole {
     private final MasterState masterState;
-    private final MasterLinks links;
+    private final MasterLinks masterLinks;
     private final StandaloneRole standaloneRole;
-    private final LocalData data;
+    private final LocalData localDataset;
 
-    CurrentRole(MasterState masterState, MasterLinks links, StandaloneRole standaloneRole, LocalData data) {
+    CurrentRole(
+            MasterState masterState, MasterLinks masterLinks, StandaloneRole standaloneRole, LocalData localDataset) {
         this.masterState = masterState;
-        this.links = links;
+        this.masterLinks = masterLinks;
         this.standaloneRole = standaloneRole;
-        this.data = data;
+        this.localDataset = localDataset;
     }
 
     boolean isMaster() {
@@ -35,7 +36,7 @@ final class CurrentRole {
 
     /// The master that a replica names to clients, even without a link. Its host is empty if none is known.
     Master masterReportedToClients() {
-        var link = links.currentLink();
+        var link = masterLinks.currentLink();
         return link != null
                 ? link.master()
                 : Objects.requireNonNullElse(standaloneRole.expectedMaster(), Master.atAddress("", 0));
@@ -44,25 +45,25 @@ final class CurrentRole {
     /// The link to the master; null if there is none.
     @Nullable
     MasterLink masterLink() {
-        return links.currentLink();
+        return masterLinks.currentLink();
     }
 
     /// Why this node is not linked to its master; empty if it is, or if it has none.
-    String linkError() {
-        var link = links.currentLink();
+    String masterLinkError() {
+        var link = masterLinks.currentLink();
         return link == null ? "" : link.linkError();
     }
 
     /// Whether this node has all data of the shard: it is the master, or a replica that is connected to the
     /// master.
-    boolean hasAllData() {
-        var link = links.currentLink();
+    boolean isMasterOrConnectedReplica() {
+        var link = masterLinks.currentLink();
         return masterState.isMaster() || (link != null && link.linkState() == FeedReceiver.Link.CONNECTED);
     }
 
     /// Whether this node is connected to the master with this id, and has a copy of its data.
     boolean isSyncedWith(String masterId) {
-        var link = links.currentLink();
+        var link = masterLinks.currentLink();
         return link != null
                 && link.master().id().equals(masterId)
                 && link.linkState() == FeedReceiver.Link.CONNECTED
@@ -72,12 +73,12 @@ final class CurrentRole {
     /// Whether this node is not in a cluster, was the last master that it knows of, and waits for an election or for
     /// its result.
     boolean awaitsElection() {
-        long epoch = data.journal().epochHistory().epoch();
-        boolean hasMaster = masterState.isMaster() || links.currentLink() != null;
+        long epoch = localDataset.journal().epochHistory().epoch();
+        boolean hasMaster = masterState.isMaster() || masterLinks.currentLink() != null;
         return !hasMaster
                 && epoch > 0
                 && epoch == masterState.epoch()
-                && !data.servingState().isClusterEnabled();
+                && !localDataset.servingState().isClusterEnabled();
     }
 
     /// The source of the journal that replicas get from this node; null if this node cannot serve replicas now.
@@ -86,7 +87,7 @@ final class CurrentRole {
         if (masterState.isMaster()) {
             return new ReplicationChain(masterState.epoch(), List.of());
         }
-        var link = links.currentLink();
+        var link = masterLinks.currentLink();
         return link == null ? null : link.upstreamChain();
     }
 }

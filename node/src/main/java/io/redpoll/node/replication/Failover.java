@@ -48,10 +48,10 @@ final class Failover {
         WAITING_FOR_SYNC("waiting-for-sync"),
         IN_PROGRESS("failover-in-progress");
 
-        final String infoName;
+        final String nameInInfoReply;
 
-        State(String infoName) {
-            this.infoName = infoName;
+        State(String nameInInfoReply) {
+            this.nameInInfoReply = nameInInfoReply;
         }
     }
 
@@ -62,12 +62,12 @@ final class Failover {
     /// @param timeoutMs how long writes may be paused; 0 for no limit
     record FailoverOptions(@Nullable GrpcReplica target, boolean isForced, long timeoutMs) {}
 
-    private final ShardRole role;
+    private final ShardRole shardRole;
     private final NodeIdentity identity;
     private final Master ownAddress;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final ConnectedReplicas replicas;
-    private final MasterLinks links;
+    private final MasterLinks masterLinks;
     private final StrictGate strictGate;
     private final HandOver handOver;
     private final PeerChannels peerChannels;
@@ -79,21 +79,21 @@ final class Failover {
 
     /// @param ownAddress the address under which other nodes would follow this node
     Failover(
-            ShardRole role,
+            ShardRole shardRole,
             NodeIdentity identity,
             Master ownAddress,
-            LocalData data,
+            LocalData localDataset,
             ConnectedReplicas replicas,
-            MasterLinks links,
+            MasterLinks masterLinks,
             StrictGate strictGate,
             HandOver handOver,
             PeerChannels peerChannels) {
-        this.role = role;
+        this.shardRole = shardRole;
         this.identity = identity;
         this.ownAddress = ownAddress;
-        this.data = data;
+        this.localDataset = localDataset;
         this.replicas = replicas;
-        this.links = links;
+        this.masterLinks = masterLinks;
         this.strictGate = strictGate;
         this.handOver = handOver;
         this.peerChannels = peerChannels;
@@ -135,7 +135,7 @@ final class Failover {
                 return;
             }
             state = State.IN_PROGRESS;
-            promote(successor);
+            handOverTo(successor);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "The failover failed", e);
             handOver.resumeWrites();
@@ -146,19 +146,19 @@ final class Failover {
 
     /// Pauses writes, and waits for a replica that has all of them; null after the timeout or a cancellation.
     private @Nullable GrpcReplica awaitCaughtUpReplica(FailoverOptions options) {
-        long beganNs = data.monotonicClock().nowNs();
-        long limitNs = options.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
-        BooleanSupplier isOverdue = () -> data.monotonicClock().nowNs() - beganNs >= limitNs;
+        long beganNs = localDataset.monotonicClock().nowNs();
+        long timeoutNs = options.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
+        BooleanSupplier isOverdue = () -> localDataset.monotonicClock().nowNs() - beganNs >= timeoutNs;
         if (!handOver.pauseWrites(WRITE_PAUSE_MS_MAX, () -> isAborted || isOverdue.getAsBoolean())) {
             LOG.log(Level.WARNING, "FAILOVER: cancelled while it waited for a slow command");
             return null;
         }
-        long position = data.journal().end();
-        while (!isAborted && role.isMaster()) {
+        long journalEnd = localDataset.journal().end();
+        while (!isAborted && shardRole.isMaster()) {
             for (var replica : replicas.grpcReplicas()) {
-                boolean isWanted = options.target() == null
+                boolean isEligibleTarget = options.target() == null
                         || replica.nodeId().equals(options.target().nodeId());
-                if (isWanted && replica.isOnline() && replicatedPosition(replica) >= position) {
+                if (isEligibleTarget && replica.isOnline() && replicatedPosition(replica) >= journalEnd) {
                     return replica;
                 }
             }
@@ -173,7 +173,7 @@ final class Failover {
                 LOG.log(Level.WARNING, "FAILOVER: cancelled, because no replica has received all writes in time");
                 return null;
             }
-            data.monotonicClock().parkNs(this, POLL_INTERVAL_NS);
+            localDataset.monotonicClock().parkNs(this, POLL_INTERVAL_NS);
         }
         LOG.log(Level.INFO, ABORTED_MESSAGE);
         return null;
@@ -185,10 +185,10 @@ final class Failover {
         return strictGate.config().requiresDiskDurability() ? replica.durablePosition() : replica.receivedPosition();
     }
 
-    private void promote(GrpcReplica successor) throws IOException {
-        var shard = identity.shardId();
-        long epoch = role.nextEpoch();
-        var others = replicas.grpcReplicas();
+    private void handOverTo(GrpcReplica successor) throws IOException {
+        var shardId = identity.shardId();
+        long epoch = shardRole.nextEpoch();
+        var allReplicas = replicas.grpcReplicas();
         var channel = channelTo(successor);
         try {
             if (!isReachable(channel)) {
@@ -198,11 +198,11 @@ final class Failover {
             var request = TakeOverRequest.newBuilder()
                     .setMasterId(identity.nodeId())
                     .setEpoch(epoch)
-                    .setCoordinator(role.newCoordinatorNameForSelf())
+                    .setCoordinator(shardRole.newCoordinatorNameForSelf())
                     .setOffset(successor.receivedPosition())
                     .build();
             if (!requestTakeOver(channel, request)) {
-                becomeMasterAgain(successor, shard, epoch + 1);
+                becomeMasterAgain(successor, shardId, epoch + 1);
                 return;
             }
         } finally {
@@ -210,12 +210,12 @@ final class Failover {
         }
         // Only by its address, so that a node stays its replica if it hands over in turn without redirecting that node.
         var master = Master.atAddress(successor.host(), successor.port()).forbiddingDataReplacement();
-        synchronized (role) {
-            role.follow(master);
+        synchronized (shardRole) {
+            shardRole.follow(master);
         }
-        for (var other : others) {
+        for (var other : allReplicas) {
             if (!other.nodeId().equals(successor.nodeId())) {
-                redirectOrWarn(other, master, shard, epoch);
+                redirectOrWarn(other, master, shardId, epoch);
             }
         }
     }
@@ -227,7 +227,7 @@ final class Failover {
                 .withDeadlineAfter(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
         while (!reply.isDone() && !isAborted) {
-            data.monotonicClock().parkNs(this, POLL_INTERVAL_NS);
+            localDataset.monotonicClock().parkNs(this, POLL_INTERVAL_NS);
         }
         if (isAborted) {
             LOG.log(Level.INFO, ABORTED_MESSAGE);
@@ -253,7 +253,7 @@ final class Failover {
         var lastReason = "";
         while (!isAborted) {
             try {
-                var reply = stub(channel).takeOver(request);
+                var reply = stubWithDeadline(channel).takeOver(request);
                 if (!reply.getPromoted()) {
                     LOG.log(Level.WARNING, "FAILOVER: the replica has not become the master: {0}", reply.getReason());
                 }
@@ -276,7 +276,7 @@ final class Failover {
                                     + " or for FAILOVER ABORT: {0}",
                             reason);
                 }
-                data.monotonicClock().parkNs(this, RETRY_DELAY_NS);
+                localDataset.monotonicClock().parkNs(this, RETRY_DELAY_NS);
             }
         }
         return false;
@@ -285,18 +285,18 @@ final class Failover {
     /// Makes this node the master again after a failed failover, in an epoch newer than the one that the replica
     /// may have promised. The replica has stopped following, so it is told to follow this node, with retries until
     /// it answers.
-    private void becomeMasterAgain(GrpcReplica replica, String shard, long epoch) throws IOException {
+    private void becomeMasterAgain(GrpcReplica replica, String shardId, long epoch) throws IOException {
         beginNewerEpoch(epoch);
         var host = ownAddress.host().isEmpty()
                 ? NodeAnnouncement.localAddressTowards(new HostAndPort(replica.host(), replica.port()))
                 : ownAddress.host();
-        var address = Master.atAddress(host, ownAddress.port()).forbiddingDataReplacement();
-        var redirection = resetRedirectRetries();
-        Thread.ofVirtual().name("follow again").start(redirection.wrap(() -> {
-            while (!redirection.isCancelled()
-                    && role.isMasterInEpoch(epoch)
-                    && !tryRedirectReplica(replica, address, shard, epoch)) {
-                data.monotonicClock().parkNs(this, RETRY_DELAY_NS);
+        var selfAsMaster = Master.atAddress(host, ownAddress.port()).forbiddingDataReplacement();
+        var retryContext = renewRedirectRetryContext();
+        Thread.ofVirtual().name("follow again").start(retryContext.wrap(() -> {
+            while (!retryContext.isCancelled()
+                    && shardRole.isMasterInEpoch(epoch)
+                    && !tryRedirectReplica(replica, selfAsMaster, shardId, epoch)) {
+                localDataset.monotonicClock().parkNs(this, RETRY_DELAY_NS);
             }
         }));
     }
@@ -307,23 +307,23 @@ final class Failover {
     /// This node may no longer be the master when this method is called: a restarted replica may already have
     /// reconnected and reported the epoch that it promised, which makes this node step down.
     private void beginNewerEpoch(long epoch) throws IOException {
-        synchronized (role) {
-            if (role.isMaster() || (links.currentLink() == null && identity.promisedEpoch() < epoch)) {
+        synchronized (shardRole) {
+            if (shardRole.isMaster() || (masterLinks.currentLink() == null && identity.promisedEpoch() < epoch)) {
                 replicas.disconnectAll("a failover was not completed");
-                role.becomeMaster(epoch, role.newCoordinatorNameForSelf());
+                shardRole.becomeMaster(epoch, shardRole.newCoordinatorNameForSelf());
             }
         }
     }
 
     /// Cancels the retries after the former failover, so that their threads cannot pile up.
-    private synchronized Context resetRedirectRetries() {
+    private synchronized Context renewRedirectRetryContext() {
         redirectRetryContext.cancel(null);
         redirectRetryContext = Context.ROOT.withCancellation();
         return redirectRetryContext;
     }
 
-    private void redirectOrWarn(GrpcReplica replica, Master master, String shard, long epoch) {
-        if (!tryRedirectReplica(replica, master, shard, epoch)) {
+    private void redirectOrWarn(GrpcReplica replica, Master master, String shardId, long epoch) {
+        if (!tryRedirectReplica(replica, master, shardId, epoch)) {
             LOG.log(
                     Level.WARNING,
                     "FAILOVER: the replica {0}:{1} does not answer, so it does not know the new master. When it is back, send"
@@ -335,12 +335,12 @@ final class Failover {
     /// Tells a replica whom to follow.
     ///
     /// @return whether it has answered
-    private boolean tryRedirectReplica(GrpcReplica replica, Master master, String shard, long epoch) {
+    private boolean tryRedirectReplica(GrpcReplica replica, Master master, String shardId, long epoch) {
         var channel = channelTo(replica);
         try {
-            var reply = stub(channel)
+            var reply = stubWithDeadline(channel)
                     .follow(FollowRequest.newBuilder()
-                            .setShardId(shard)
+                            .setShardId(shardId)
                             .setEpoch(epoch)
                             .setMasterHost(master.host())
                             .setMasterPort(master.port())
@@ -365,11 +365,11 @@ final class Failover {
         }
     }
 
-    private ManagedChannel channelTo(GrpcReplica node) {
-        return peerChannels.builderFor(node.host(), node.port()).build();
+    private ManagedChannel channelTo(GrpcReplica replica) {
+        return peerChannels.builderFor(replica.host(), replica.port()).build();
     }
 
-    private static ShardGrpc.ShardBlockingStub stub(ManagedChannel channel) {
+    private static ShardGrpc.ShardBlockingStub stubWithDeadline(ManagedChannel channel) {
         return ShardGrpc.newBlockingStub(channel).withDeadlineAfter(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

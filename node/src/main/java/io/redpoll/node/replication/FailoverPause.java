@@ -20,48 +20,48 @@ import org.jspecify.annotations.Nullable;
 public final class FailoverPause {
     static final long ELECTION_WAIT_MS_MAX = 2_000;
 
-    private final ServingState state;
-    private final Pauses pauses;
+    private final ServingState servingState;
+    private final Pauses commandPauses;
     private final ScheduledExecutorService timer;
 
-    private long writePauseId;
+    private long currentWritePauseId;
     private @Nullable Future<?> pauseTimeout;
-    private long electionWaitId;
+    private long currentElectionWaitId;
     private boolean isMasterKnown = true;
 
-    public FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
-        this.state = state;
-        this.pauses = pauses;
+    public FailoverPause(ServingState servingState, Pauses commandPauses, ScheduledExecutorService timer) {
+        this.servingState = servingState;
+        this.commandPauses = commandPauses;
         this.timer = timer;
     }
 
     /// Pauses writes. To be sure that commands already in progress have ended, the caller must then lock and unlock
     /// each slot.
     ///
-    /// @param alsoReads whether commands that only read wait as well
+    /// @param pausesReadsToo whether commands that only read wait as well
     /// @return the number of the pause
-    synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
-        pauses.beginPause(
-                alsoReads
+    synchronized long pauseWrites(long durationMs, boolean pausesReadsToo) {
+        commandPauses.beginPause(
+                pausesReadsToo
                         ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING
                         : ServingState.PAUSED_FOR_HAND_OVER);
-        long number = ++writePauseId;
+        long pauseId = ++currentWritePauseId;
         if (pauseTimeout != null) {
             pauseTimeout.cancel(false);
         }
-        pauseTimeout = timer.schedule(() -> endWritePause(number), milliseconds, TimeUnit.MILLISECONDS);
-        return number;
+        pauseTimeout = timer.schedule(() -> endWritePause(pauseId), durationMs, TimeUnit.MILLISECONDS);
+        return pauseId;
     }
 
     /// Ends the pause that [#pauseWrites(long, boolean)] began, so that writes continue.
     synchronized void endWritePause() {
-        endWritePause(writePauseId);
+        endWritePause(currentWritePauseId);
     }
 
     /// Ends the pause with this number, unless another one has replaced it.
-    synchronized void endWritePause(long number) {
-        if (number == writePauseId) {
-            pauses.endPause(
+    synchronized void endWritePause(long pauseId) {
+        if (pauseId == currentWritePauseId) {
+            commandPauses.endPause(
                     isMasterKnown
                             ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING
                             : ServingState.PAUSED_FOR_HAND_OVER);
@@ -72,33 +72,33 @@ public final class FailoverPause {
     synchronized void onMasterUnknown() {
         if (isMasterKnown) {
             isMasterKnown = false;
-            pauses.beginPause(ServingState.MASTER_CHANGING);
-            long number = ++electionWaitId;
-            timer.schedule(() -> timeOutElectionWait(number), ELECTION_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
+            commandPauses.beginPause(ServingState.MASTER_CHANGING);
+            long waitId = ++currentElectionWaitId;
+            timer.schedule(() -> timeOutElectionWait(waitId), ELECTION_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
     /// Called when this node is not the master any more: commands that were paused now wait for the next master.
     synchronized void onSteppedDown() {
-        writePauseId++;
-        if (state.hasRestriction(ServingState.MASTER_CHANGING)) {
-            state.liftRestrictions(ServingState.PAUSED_FOR_HAND_OVER);
+        currentWritePauseId++;
+        if (servingState.hasRestriction(ServingState.MASTER_CHANGING)) {
+            servingState.liftRestrictions(ServingState.PAUSED_FOR_HAND_OVER);
         } else {
-            pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER);
+            commandPauses.endPause(ServingState.PAUSED_FOR_HAND_OVER);
         }
     }
 
-    private synchronized void timeOutElectionWait(long number) {
-        if (number == electionWaitId) {
-            pauses.endPause(ServingState.MASTER_CHANGING);
+    private synchronized void timeOutElectionWait(long waitId) {
+        if (waitId == currentElectionWaitId) {
+            commandPauses.endPause(ServingState.MASTER_CHANGING);
         }
     }
 
     /// Called when it is known which node is the master.
     synchronized void onMasterKnown() {
         isMasterKnown = true;
-        electionWaitId++;
-        writePauseId++;
-        pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING);
+        currentElectionWaitId++;
+        currentWritePauseId++;
+        commandPauses.endPause(ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING);
     }
 }

@@ -15,7 +15,7 @@ public final class FullDiskFailover {
     /// too.
     private static final long GRACE_PERIOD_NS = TimeUnit.SECONDS.toNanos(3);
 
-    private final ShardMember member;
+    private final ShardMember shardMember;
     private final @Nullable ControlLink controlLink;
     private final WatchingSentinels sentinels;
 
@@ -23,19 +23,19 @@ public final class FullDiskFailover {
     private long gracePeriodStartNs;
 
     private volatile boolean isRequestInFlight;
-    private volatile String lastRefusal = "";
+    private volatile String lastRefusalReason = "";
 
     /// @param controlLink null without a cluster
-    public FullDiskFailover(ShardMember member, @Nullable ControlLink controlLink, WatchingSentinels sentinels) {
-        this.member = member;
+    public FullDiskFailover(ShardMember shardMember, @Nullable ControlLink controlLink, WatchingSentinels sentinels) {
+        this.shardMember = shardMember;
         this.controlLink = controlLink;
         this.sentinels = sentinels;
-        gracePeriodStartNs = member.data().monotonicClock().nowNs();
+        gracePeriodStartNs = shardMember.localDataset().monotonicClock().nowNs();
     }
 
     /// Called periodically, always by the same thread.
     public void tick() {
-        long nowNs = member.data().monotonicClock().nowNs();
+        long nowNs = shardMember.localDataset().monotonicClock().nowNs();
         if (isRequestInFlight || !wouldFailoverHelp()) {
             gracePeriodStartNs = nowNs;
         } else if (nowNs - gracePeriodStartNs > GRACE_PERIOD_NS) {
@@ -46,24 +46,25 @@ public final class FullDiskFailover {
     }
 
     private boolean wouldFailoverHelp() {
-        if (!member.data().servingState().hasRestriction(ServingState.DISK_FULL) || !member.isMaster()) {
+        if (!shardMember.localDataset().servingState().hasRestriction(ServingState.DISK_FULL)
+                || !shardMember.isMaster()) {
             return false;
         }
-        var strict = member.strictConfig();
-        int needed = strict.requiresDiskDurability() ? 1 + strict.requiredReplicas() : 1;
-        return member.replicas().countGrpcReplicasWithFreeDisk() >= needed
+        var strictConfig = shardMember.strictConfig();
+        int requiredReplicaCount = strictConfig.requiresDiskDurability() ? 1 + strictConfig.requiredReplicas() : 1;
+        return shardMember.replicas().countGrpcReplicasWithFreeDisk() >= requiredReplicaCount
                 && (controlLink != null || !sentinels.isEmpty());
     }
 
     private void requestFailover() {
         try {
-            var reply = ShutdownFailover.requestHandOver(member, controlLink, sentinels);
+            var reply = ShutdownFailover.requestHandOver(shardMember, controlLink, sentinels);
             if (reply.getDone()) {
                 LOG.log(Level.WARNING, "The disk is full, so {0} has taken over as master", reply.getMaster());
-            } else if (!lastRefusal.equals(reply.getReason())) {
+            } else if (!lastRefusalReason.equals(reply.getReason())) {
                 LOG.log(Level.WARNING, "The disk is full, but no replica can take over: {0}", reply.getReason());
             }
-            lastRefusal = reply.getReason();
+            lastRefusalReason = reply.getReason();
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         } finally {

@@ -13,19 +13,19 @@ final class HandOver {
     /// How long a hand-over waits for replicas to confirm earlier replies.
     private static final long REPLICA_ACK_TIMEOUT_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    private final LocalData data;
+    private final LocalData localDataset;
     private final WriteBarrier writeBarrier;
     private final ConnectedReplicas replicas;
     private final StrictGate strictGate;
     private final FailoverPause failoverPause;
 
     HandOver(
-            LocalData data,
+            LocalData localDataset,
             WriteBarrier writeBarrier,
             ConnectedReplicas replicas,
             StrictGate strictGate,
             FailoverPause failoverPause) {
-        this.data = data;
+        this.localDataset = localDataset;
         this.writeBarrier = writeBarrier;
         this.replicas = replicas;
         this.strictGate = strictGate;
@@ -43,7 +43,7 @@ final class HandOver {
         if (!writeBarrier.awaitRunningWrites(isCancelled)) {
             return false;
         }
-        replicas.quorum().requestImmediateAcks(data.monotonicClock().nowNs());
+        replicas.quorum().requestImmediateAcks(localDataset.monotonicClock().nowNs());
         if (isStrict) {
             strictGate.awaitHeldReplies(REPLICA_ACK_TIMEOUT_NS);
         }

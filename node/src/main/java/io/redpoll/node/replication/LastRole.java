@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 /// rewritten 127.0.0.1 6380
 /// ```
 ///
-/// @param masterEpoch the last epoch in which this node was the master; 0 for none
+/// @param lastEpochAsMaster the last epoch in which this node was the master; 0 for none
 /// @param followedMaster the master that this node followed; null if this node was the master
 /// @param configuredReplicaOf the value of `replicaof` that the next start gets, unless an operator wants another role
 /// @param rewrittenReplicaOf a second such value, which CONFIG REWRITE has written to a file that may be overridden or
 ///     restored
 /// @param hasSentinels whether sentinels have watched this node
 record LastRole(
-        long masterEpoch,
+        long lastEpochAsMaster,
         @Nullable Master followedMaster,
         String configuredReplicaOf,
         String rewrittenReplicaOf,
@@ -34,7 +34,7 @@ record LastRole(
 
     private static final String HEADER_LINE = "redpoll-last-role 1";
     private static final String HAS_SENTINELS_LINE = "sentinels true";
-    private static final String REWRITTEN_PREFIX = "rewritten";
+    private static final String REWRITTEN_LINE_PREFIX = "rewritten";
 
     /// Null if the node never had a role. A file that cannot be parsed is ignored: the configuration decides then.
     static @Nullable LastRole read(Path directory, Disk disk) throws IOException {
@@ -48,24 +48,26 @@ record LastRole(
             if (!lines[0].equals(HEADER_LINE)) {
                 return null;
             }
-            var configured = stripPrefix("configured", lines[3]);
-            var last = lines[lines.length - 2];
+            var configuredReplicaOf = stripPrefix("configured", lines[3]);
+            var lastLine = lines[lines.length - 2];
             return new LastRole(
                     Long.parseLong(stripPrefix("led", lines[1])),
                     parseMaster(stripPrefix("following", lines[2])),
-                    configured,
-                    last.startsWith(REWRITTEN_PREFIX) ? stripPrefix(REWRITTEN_PREFIX, last) : configured,
+                    configuredReplicaOf,
+                    lastLine.startsWith(REWRITTEN_LINE_PREFIX)
+                            ? stripPrefix(REWRITTEN_LINE_PREFIX, lastLine)
+                            : configuredReplicaOf,
                     lines[4].equals(HAS_SENTINELS_LINE)); // earlier versions did not write this line
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException damaged) {
             return null;
         }
     }
 
-    private static String stripPrefix(String name, String line) {
-        if (!line.startsWith(name)) {
+    private static String stripPrefix(String prefix, String line) {
+        if (!line.startsWith(prefix)) {
             throw new IllegalArgumentException(line);
         }
-        return line.substring(name.length()).strip();
+        return line.substring(prefix.length()).strip();
     }
 
     private static @Nullable Master parseMaster(String text) {
@@ -83,14 +85,14 @@ record LastRole(
 
     private String toFileText() {
         var master = followedMaster;
-        return HEADER_LINE + "\nled " + masterEpoch + "\nfollowing"
+        return HEADER_LINE + "\nled " + lastEpochAsMaster + "\nfollowing"
                 + (master == null
                         ? ""
                         : " " + master.host() + " " + master.port() + " " + (master.usesPsync() ? "psync" : "grpc")
-                                + " " + master.mayReplaceData())
+                                + " " + master.mayReplaceReplicaData())
                 + "\nconfigured " + configuredReplicaOf + "\n" + (hasSentinels ? HAS_SENTINELS_LINE + "\n" : "")
                 + (rewrittenReplicaOf.equals(configuredReplicaOf)
                         ? ""
-                        : REWRITTEN_PREFIX + " " + rewrittenReplicaOf + "\n");
+                        : REWRITTEN_LINE_PREFIX + " " + rewrittenReplicaOf + "\n");
     }
 }

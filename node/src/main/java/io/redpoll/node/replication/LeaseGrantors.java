@@ -17,13 +17,13 @@ final class LeaseGrantors implements WriteLease.Grantors {
 
     @Override
     public Map<String, Long> confirmedAtNsByReplica() {
-        var confirmations = new HashMap<String, Long>();
+        var confirmedAtNsByNodeId = new HashMap<String, Long>();
         for (var replica : replicas.grpcReplicas()) {
             if (replica.isOnline()) {
-                confirmations.put(replica.nodeId(), replica.progress().confirmedAtNs());
+                confirmedAtNsByNodeId.put(replica.nodeId(), replica.progress().masterConfirmedAsOfNs());
             }
         }
-        return confirmations;
+        return confirmedAtNsByNodeId;
     }
 
     @Override

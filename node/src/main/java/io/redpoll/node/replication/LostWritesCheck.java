@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// Safe for any thread.
 final class LostWritesCheck {
     /// A running replica connects within this time.
-    private static final long REPLICA_WAIT_MS = 2_500;
+    private static final long WRITE_PAUSE_AFTER_RESTART_MS = 2_500;
 
-    private final LocalData data;
+    private final LocalData localDataset;
     private final NodeIdentity identity;
     private final FailoverPause failoverPause;
 
@@ -28,22 +28,22 @@ final class LostWritesCheck {
     private volatile boolean wasEmptyAtRestart;
     private volatile String replicaIdWithNewerWrites = "";
 
-    LostWritesCheck(LocalData data, NodeIdentity identity, FailoverPause failoverPause) {
-        this.data = data;
+    LostWritesCheck(LocalData localDataset, NodeIdentity identity, FailoverPause failoverPause) {
+        this.localDataset = localDataset;
         this.identity = identity;
         this.failoverPause = failoverPause;
     }
 
     /// Called when the master has begun its epoch, before clients can write.
-    void recordRestartPosition() {
-        writePauseId = failoverPause.pauseWrites(REPLICA_WAIT_MS, false);
-        wasEmptyAtRestart = data.keyCount() == 0;
-        positionAtRestart = data.journalPosition();
+    void recordRestartAndPauseWrites() {
+        writePauseId = failoverPause.pauseWrites(WRITE_PAUSE_AFTER_RESTART_MS, false);
+        wasEmptyAtRestart = localDataset.keyCount() == 0;
+        positionAtRestart = localDataset.journalPosition();
     }
 
     /// Whether the master has taken no write since its restart.
     boolean isUnchangedSinceRestart() {
-        return data.journalPosition().equals(positionAtRestart);
+        return localDataset.journalPosition().equals(positionAtRestart);
     }
 
     /// Whether the master has restarted without keys, and has taken no write since. It must not replace a successor.
@@ -59,21 +59,24 @@ final class LostWritesCheck {
     /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.
     ///
     /// @return whether the replica may have writes that the master lacks
-    boolean detectLostWrites(Hello replica) {
+    boolean detectLostWrites(Hello replicaHello) {
         if (!isUnchangedSinceRestart()
-                || !replica.getShardId().equals(identity.shardId())
-                || !Ids.isValid(replica.getNodeId())) {
+                || !replicaHello.getShardId().equals(identity.shardId())
+                || !Ids.isValid(replicaHello.getNodeId())) {
             return false;
         }
-        var journal = data.journal();
-        long common = EpochTables.commonOffset(journal.epochHistory(), journal.end(), replica);
+        var journal = localDataset.journal();
+        long commonOffset = EpochTables.commonOffset(journal.epochHistory(), journal.end(), replicaHello);
         // Only an election can compare files without a history.
-        boolean mayBeNewer = replica.getHistoryCount() == 0 ? replica.getHasKeys() : common < replica.getOffset();
-        if (mayBeNewer) {
-            replicaIdWithNewerWrites = replica.getNodeId();
-        } else if (common == journal.epochHistory().epochStarts().getLast().offset()) {
+        boolean mayReplicaBeAhead = replicaHello.getHistoryCount() == 0
+                ? replicaHello.getHasKeys()
+                : commonOffset < replicaHello.getOffset();
+        if (mayReplicaBeAhead) {
+            replicaIdWithNewerWrites = replicaHello.getNodeId();
+        } else if (commonOffset
+                == journal.epochHistory().epochStarts().getLast().offset()) {
             failoverPause.endWritePause(writePauseId);
         }
-        return mayBeNewer;
+        return mayReplicaBeAhead;
     }
 }

@@ -33,43 +33,43 @@ final class MasterLinks implements AutoCloseable {
 
     private static final long IDLE_TIMEOUT_MS_MAX = 5_000;
 
-    private final LocalData data;
-    private final ReplicaAppliers appliers;
+    private final LocalData localDataset;
+    private final ReplicaAppliers replicaAppliers;
     private final NodeIdentity identity;
     private final Master ownAddress;
     private final PeerChannels peerChannels;
     private final Supplier<ReplicationConfig> config;
     private final RedisMasters redisMasters;
-    private final Lease lease;
+    private final Lease leaseGrantedToMaster;
     private final DataLossPolicy dataLossPolicy;
-    private final EventLoopGroup replicaLoop = EventLoops.createGroup(
+    private final EventLoopGroup masterLinkEventLoop = EventLoops.createGroup(
             1, Thread.ofPlatform().name("master-link").daemon().factory());
 
     private volatile Consumer<Publication> onPublication = publication -> {};
     private volatile @Nullable MasterLink currentLink;
     private volatile boolean hadCompleteCopy;
-    private volatile long stoppedAtNs;
+    private volatile long lastLinkStoppedAtNs;
 
     MasterLinks(
-            LocalData data,
-            ReplicaAppliers appliers,
+            LocalData localDataset,
+            ReplicaAppliers replicaAppliers,
             NodeIdentity identity,
             Master ownAddress,
             PeerChannels peerChannels,
             Supplier<ReplicationConfig> config,
             RedisMasters redisMasters,
-            Lease lease,
+            Lease leaseGrantedToMaster,
             DataLossPolicy dataLossPolicy) {
-        this.data = data;
-        this.appliers = appliers;
+        this.localDataset = localDataset;
+        this.replicaAppliers = replicaAppliers;
         this.identity = identity;
         this.ownAddress = ownAddress;
         this.peerChannels = peerChannels;
         this.config = config;
         this.redisMasters = redisMasters;
-        this.lease = lease;
+        this.leaseGrantedToMaster = leaseGrantedToMaster;
         this.dataLossPolicy = dataLossPolicy;
-        this.stoppedAtNs = data.monotonicClock().nowNs();
+        this.lastLinkStoppedAtNs = localDataset.monotonicClock().nowNs();
     }
 
     /// Sets the listener for messages that are published on the master.
@@ -84,20 +84,20 @@ final class MasterLinks implements AutoCloseable {
     }
 
     /// Creates a link, but does not start it. There must be no current link.
-    MasterLink createLink(Master master) {
-        MasterLink opened;
-        data.recovery().missingWrites().beforeReplicating();
-        if (master.mayReplaceData()) {
+    MasterLink createAndSetCurrentLink(Master master) {
+        MasterLink newLink;
+        localDataset.recovery().missingWrites().beforeReplicating();
+        if (master.mayReplaceReplicaData()) {
             hadCompleteCopy = false; // the data here may have nothing to do with this master
         }
         if (master.usesPsync()) {
-            opened = redisMasters.createLink(master, hadCompleteCopy, dataLossPolicy);
+            newLink = redisMasters.createLink(master, hadCompleteCopy, dataLossPolicy);
         } else {
             LOG.log(Level.INFO, "Connecting to MASTER {0}", master);
-            opened = createGrpcLink(master);
+            newLink = createGrpcLink(master);
         }
-        currentLink = opened;
-        return opened;
+        currentLink = newLink;
+        return newLink;
     }
 
     private GrpcLink createGrpcLink(Master master) {
@@ -108,42 +108,42 @@ final class MasterLinks implements AutoCloseable {
                 config.get().replicaPriority() == 0,
                 Math.clamp(timeoutMs, IDLE_TIMEOUT_MS_MIN, IDLE_TIMEOUT_MS_MAX),
                 timeoutMs);
-        var replicaData = appliers.forGrpc(dataLossPolicy, publication -> onPublication.accept(publication));
+        var replicaData = replicaAppliers.forGrpc(dataLossPolicy, publication -> onPublication.accept(publication));
         return new GrpcLink(
-                data,
+                localDataset,
                 replicaData,
                 peerChannels,
-                replicaLoop.next(),
+                masterLinkEventLoop.next(),
                 redisMasters::switchToPsync,
                 transport -> new FeedReceiver(
                         replicaData,
                         transport,
-                        data.journal(),
+                        localDataset.journal(),
                         identity,
-                        data.servingState().isClusterEnabled(),
-                        lease,
+                        localDataset.servingState().isClusterEnabled(),
+                        leaseGrantedToMaster,
                         settings,
-                        data.monotonicClock(),
+                        localDataset.monotonicClock(),
                         master,
                         hadCompleteCopy));
     }
 
     /// Ends the link, if there is one. Returns when nothing more is applied.
-    void stop() {
+    void stopCurrentLink() {
         var link = currentLink;
         if (link != null) {
             link.stop();
-            dataLossPolicy.reset();
+            dataLossPolicy.allowReadsAgain();
             hadCompleteCopy = link.hasCompleteCopy();
-            stoppedAtNs = data.monotonicClock().nowNs();
+            lastLinkStoppedAtNs = localDataset.monotonicClock().nowNs();
             currentLink = null;
-            data.servingState().setMasterAddress("");
+            localDataset.servingState().setMasterAddress("");
         }
     }
 
     /// Whether there has been no link for this long.
-    boolean hasHadNoLinkFor(long ns) {
-        return currentLink == null && data.monotonicClock().nowNs() - stoppedAtNs > ns;
+    boolean hasHadNoLinkFor(long durationNs) {
+        return currentLink == null && localDataset.monotonicClock().nowNs() - lastLinkStoppedAtNs > durationNs;
     }
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.
@@ -152,8 +152,8 @@ final class MasterLinks implements AutoCloseable {
         return link == null ? hadCompleteCopy : link.hasCompleteCopy();
     }
 
-    void setHasCompleteCopy(boolean isCaughtUp) {
-        hadCompleteCopy = isCaughtUp;
+    void setHasCompleteCopy(boolean hasCompleteCopy) {
+        hadCompleteCopy = hasCompleteCopy;
     }
 
     /// Called when more of this node's append-only file is on disk.
@@ -172,6 +172,6 @@ final class MasterLinks implements AutoCloseable {
     /// Lets the thread that all links share end soon. The links must already be closed.
     @Override
     public void close() {
-        var ignored = replicaLoop.shutdownGracefully(); // gRPC may still be closing a connection
+        var ignored = masterLinkEventLoop.shutdownGracefully(); // gRPC may still be closing a connection
     }
 }

@@ -31,52 +31,52 @@ final class ReplicaAdmission {
     private static final int HOST_LENGTH_MAX = 255;
 
     private final SequencedSet<NodeEntry> refusedReplicas = new LinkedHashSet<>();
-    private final ShardRole role;
+    private final ShardRole shardRole;
     private final RoleChanges roleChanges;
     private final CurrentRole currentRole;
     private final NodeIdentity identity;
     private final Master ownAddress;
-    private final LocalData data;
-    private final SnapshotStarter snapshots;
+    private final LocalData localDataset;
+    private final SnapshotStarter snapshotStarter;
     private final ConnectedReplicas replicas;
     private final BooleanSupplier hasSentinels;
 
     /// @param ownAddress the id and address under which replicas follow this node
     /// @param hasSentinels whether any sentinel watches this node
     ReplicaAdmission(
-            ShardRole role,
+            ShardRole shardRole,
             RoleChanges roleChanges,
             CurrentRole currentRole,
             NodeIdentity identity,
             Master ownAddress,
-            LocalData data,
-            SnapshotStarter snapshots,
+            LocalData localDataset,
+            SnapshotStarter snapshotStarter,
             ConnectedReplicas replicas,
             BooleanSupplier hasSentinels) {
-        this.role = role;
+        this.shardRole = shardRole;
         this.roleChanges = roleChanges;
         this.currentRole = currentRole;
         this.identity = identity;
         this.ownAddress = ownAddress;
-        this.data = data;
-        this.snapshots = snapshots;
+        this.localDataset = localDataset;
+        this.snapshotStarter = snapshotStarter;
         this.replicas = replicas;
         this.hasSentinels = hasSentinels;
     }
 
     /// Only a node of the cluster may make its master step down, or acknowledge writes as one of its replicas.
     boolean needsClusterPermission(Hello hello) {
-        var state = data.servingState();
+        var state = localDataset.servingState();
         return state.isClusterEnabled()
-                && (role.isSupersededBy(hello) || state.slotMap().node(hello.getNodeId()) != null);
+                && (shardRole.isSupersededBy(hello) || state.slotMap().node(hello.getNodeId()) != null);
     }
 
     /// Returns the reason why a replica is refused; null if it is accepted. A master steps down first if the
     /// replica reports a newer epoch, or has writes that the master has lost.
     ///
-    /// @param host the replica's address
+    /// @param replicaHost the replica's address
     @Nullable
-    Refusal findRefusal(Hello hello, String host) {
+    Refusal processHelloAndFindRefusal(Hello hello, String replicaHost) {
         roleChanges.onReplicaHello(hello);
         if (hello.getNodeId().equals(identity.nodeId())) {
             return buildRefusal("it has the ID of this node: each node needs a directory of its own (dir)");
@@ -85,7 +85,7 @@ final class ReplicaAdmission {
             return buildRefusal(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR);
         }
         var link = currentRole.masterLink();
-        if (!role.isMaster() && link instanceof GrpcLink && !allowsChainedReplica(hello)) {
+        if (!shardRole.isMaster() && link instanceof GrpcLink && !allowsChainedReplica(hello)) {
             var master = link.master();
             return buildRefusal("not the master: following " + master).toBuilder()
                     .setMasterHost(master.host())
@@ -95,18 +95,18 @@ final class ReplicaAdmission {
         if (currentRole.upstreamChain() != null) {
             return null;
         }
-        recordRefusedReplica(hello, host);
-        return buildRefusal(noUpstreamReason(link, hello, host));
+        recordRefusedReplica(hello, replicaHost);
+        return buildRefusal(noUpstreamReason(link, hello, replicaHost));
     }
 
-    private synchronized void recordRefusedReplica(Hello hello, String host) {
+    private synchronized void recordRefusedReplica(Hello hello, String replicaHost) {
         if (hello.getShardId().equals(identity.shardId())
                 && Ids.isValid(hello.getNodeId())
-                && host.length() <= HOST_LENGTH_MAX
-                && HostAndPort.isValid(host, hello.getPort())) {
+                && replicaHost.length() <= HOST_LENGTH_MAX
+                && HostAndPort.isValid(replicaHost, hello.getPort())) {
             refusedReplicas.addLast(NodeEntry.newBuilder()
                     .setId(hello.getNodeId())
-                    .setHost(host)
+                    .setHost(replicaHost)
                     .setPort(hello.getPort())
                     .setPeerPort(hello.getPort())
                     .build());
@@ -130,18 +130,18 @@ final class ReplicaAdmission {
     /// Sentinels find only the direct replicas of the master, so they would never elect such a replica.
     private boolean allowsChainedReplica(Hello hello) {
         return hello.getAcceptsReplica()
-                && !data.servingState().isClusterEnabled()
+                && !localDataset.servingState().isClusterEnabled()
                 && (hello.getNeverElected() || !hasSentinels.getAsBoolean());
     }
 
-    private static String noUpstreamReason(@Nullable MasterLink link, Hello hello, String host) {
+    private static String noUpstreamReason(@Nullable MasterLink link, Hello hello, String replicaHost) {
         if (link == null) {
             return "not the master";
         }
         var master = link.master();
-        boolean isCycle = master.id().equals(hello.getNodeId())
-                || (master.host().equals(host) && master.port() == hello.getPort());
-        return isCycle
+        boolean isReplicationCycle = master.id().equals(hello.getNodeId())
+                || (master.host().equals(replicaHost) && master.port() == hello.getPort());
+        return isReplicationCycle
                 ? MasterCheck.REPLICATION_CYCLE_REASON
                 : "it is a replica and not connected to its own master " + master;
     }
@@ -155,19 +155,27 @@ final class ReplicaAdmission {
 
     /// Registers a replica, which the caller then starts; null if this node has just stepped down or become full.
     @Nullable
-    GrpcReplica register(
+    GrpcReplica tryRegisterReplica(
             Hello hello,
-            String host,
+            String replicaHost,
             ServerCallStreamObserver<MasterMessage> replicaStream,
             SingleThreadEventLoop loop) {
-        synchronized (role) {
+        synchronized (shardRole) {
             var upstream = currentRole.upstreamChain();
             if (upstream == null || isAtReplicaLimit()) {
                 return null;
             }
             var term = new Feed.Term(ownAddress, identity.shardId(), identity.replacedShardId(), upstream);
             var replica = new GrpcReplica(
-                    data, snapshots, replicas, term, hello, host, replicaStream, loop, currentRole::upstreamChain);
+                    localDataset,
+                    snapshotStarter,
+                    replicas,
+                    term,
+                    hello,
+                    replicaHost,
+                    replicaStream,
+                    loop,
+                    currentRole::upstreamChain);
             replicas.add(replica);
             return replica;
         }

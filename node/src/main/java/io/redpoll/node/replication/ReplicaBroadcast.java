@@ -28,15 +28,15 @@ public final class ReplicaBroadcast implements Broadcast {
         publish(channel, message, true);
     }
 
-    private void publish(Slice channel, Slice message, boolean sharded) {
+    private void publish(Slice channel, Slice message, boolean isSharded) {
         if (replicas.isEmpty()) {
             return;
         }
-        forward(Publications.copyOf(channel, message, sharded));
+        forwardToReplicas(Publications.copyOf(channel, message, isSharded));
     }
 
     /// Forwards a message to this node's replicas. It was published on this node, or on its master.
-    public void forward(Publication publication) {
+    public void forwardToReplicas(Publication publication) {
         if (replicas.isEmpty()) {
             return;
         }

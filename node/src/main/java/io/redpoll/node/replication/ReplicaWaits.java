@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaWaits implements AcknowledgementListener {
     private final ConnectedReplicas connectedReplicas;
     private final PsyncReplicas psyncReplicas;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Journal journal;
-    private final Set<Wait> waits = ConcurrentHashMap.newKeySet();
+    private final Set<Wait> pendingWaits = ConcurrentHashMap.newKeySet();
 
-    ReplicaWaits(ConnectedReplicas connectedReplicas, PsyncReplicas psyncReplicas, LocalData data) {
+    ReplicaWaits(ConnectedReplicas connectedReplicas, PsyncReplicas psyncReplicas, LocalData localDataset) {
         this.connectedReplicas = connectedReplicas;
         this.psyncReplicas = psyncReplicas;
-        this.data = data;
-        this.journal = data.journal();
+        this.localDataset = localDataset;
+        this.journal = localDataset.journal();
         journal.file().addDurableListener(position -> resumeSatisfiedWaits());
     }
 
@@ -40,23 +40,23 @@ final class ReplicaWaits implements AcknowledgementListener {
     /// Blocks a session whose WAIT cannot be answered at once. Called on the session's event loop.
     ///
     /// @param timeoutMs 0 for no timeout
-    void awaitReplicas(Session session, int replicas, long timeoutMs) {
+    void blockUntilReplicated(Session session, int replicas, long timeoutMs) {
         blockSession(new Wait(session, false, 0, replicas), timeoutMs);
     }
 
-    /// Like [#awaitReplicas(Session, int, long)], for WAITAOF.
-    void awaitDurable(Session session, int local, int replicas, long timeoutMs) {
+    /// Like [#blockUntilReplicated(Session, int, long)], for WAITAOF.
+    void blockUntilDurable(Session session, int local, int replicas, long timeoutMs) {
         blockSession(new Wait(session, true, local, replicas), timeoutMs);
     }
 
     private void blockSession(Wait wait, long timeoutMs) {
         wait.session.beginWait(wait);
-        waits.add(wait);
+        pendingWaits.add(wait);
         if (wait.replicas > 0) {
             // Replicas otherwise acknowledge only periodically.
             connectedReplicas
                     .quorum()
-                    .requestImmediateAcks(data.monotonicClock().nowNs());
+                    .requestImmediateAcks(localDataset.monotonicClock().nowNs());
             psyncReplicas.askForAcknowledgements(wait.position);
         }
         if (timeoutMs > 0) {
@@ -69,10 +69,10 @@ final class ReplicaWaits implements AcknowledgementListener {
 
     /// Resumes the sessions whose wait is over.
     private void resumeSatisfiedWaits() {
-        if (waits.isEmpty()) {
+        if (pendingWaits.isEmpty()) {
             return;
         }
-        for (var wait : waits) {
+        for (var wait : pendingWaits) {
             if (wait.isReadyToReply()) {
                 wait.end(null);
             }
@@ -80,8 +80,8 @@ final class ReplicaWaits implements AcknowledgementListener {
     }
 
     /// Called when this node is not the master any more, so that no replica will send acknowledgements.
-    void endAll(CommandException reason) {
-        for (var wait : waits) {
+    void failAllWaits(CommandException reason) {
+        for (var wait : pendingWaits) {
             wait.end(reason);
         }
     }
@@ -120,7 +120,7 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         /// Whether `appendonly` was switched off while the session waits for the file.
         private boolean lacksFile() {
-            return local > 0 && !data.recovery().appendOnlyFile().isEnabled();
+            return local > 0 && !localDataset.recovery().appendOnlyFile().isEnabled();
         }
 
         void end(@Nullable CommandException error) {
@@ -132,7 +132,7 @@ final class ReplicaWaits implements AcknowledgementListener {
             if (!isEnded.compareAndSet(false, true)) {
                 return false;
             }
-            waits.remove(this);
+            pendingWaits.remove(this);
             session.connection().execute(() -> {
                 cancelTimeout();
                 if (session.currentWait() == this) {
@@ -157,9 +157,9 @@ final class ReplicaWaits implements AcknowledgementListener {
         }
 
         private void cancelTimeout() {
-            var pending = timeout;
-            if (pending != null) {
-                pending.cancel(false);
+            var task = timeout;
+            if (task != null) {
+                task.cancel(false);
             }
         }
 
@@ -171,7 +171,7 @@ final class ReplicaWaits implements AcknowledgementListener {
         @Override
         public void cancel() {
             isEnded.set(true);
-            waits.remove(this);
+            pendingWaits.remove(this);
             cancelTimeout();
         }
     }

@@ -41,7 +41,7 @@ public final class ReplicationCommands implements Family {
     private final CurrentRole currentRole;
     private final RoleChanges roleChanges;
     private final Failover masterFailover;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final ConnectedReplicas connectedReplicas;
     private final ReplicaWaits replicaWaits;
     private final WatchingSentinels sentinels;
@@ -53,7 +53,7 @@ public final class ReplicationCommands implements Family {
             CurrentRole currentRole,
             RoleChanges roleChanges,
             Failover masterFailover,
-            LocalData data,
+            LocalData localDataset,
             ConnectedReplicas connectedReplicas,
             ReplicaWaits replicaWaits,
             WatchingSentinels sentinels,
@@ -61,7 +61,7 @@ public final class ReplicationCommands implements Family {
         this.currentRole = currentRole;
         this.roleChanges = roleChanges;
         this.masterFailover = masterFailover;
-        this.data = data;
+        this.localDataset = localDataset;
         this.connectedReplicas = connectedReplicas;
         this.replicaWaits = replicaWaits;
         this.sentinels = sentinels;
@@ -84,7 +84,7 @@ public final class ReplicationCommands implements Family {
     /// Redis's sentinels send it in a transaction: then the reply is sent at once, and the client's next command
     /// waits instead.
     void replicaof(Call call) {
-        if (data.servingState().isClusterEnabled()) {
+        if (localDataset.servingState().isClusterEnabled()) {
             throw CommandException.REPLICAOF_IN_CLUSTER;
         }
         if (masterFailover.state() != Failover.State.NO_FAILOVER && currentRole.masterLink() == null) {
@@ -111,21 +111,21 @@ public final class ReplicationCommands implements Family {
             .by(this::replicaof);
 
     private void beginRoleChange(Session session, Optional<HostAndPort> master) {
-        var work = BackgroundWork.chargeHeapOrRefuse(
+        var backgroundWork = BackgroundWork.chargeHeapOrRefuse(
                 master.map(address -> 2L * address.host().length()).orElse(0L));
-        boolean isQueued = session.isInMulti();
-        if (isQueued) {
+        boolean isInTransaction = session.isInMulti();
+        if (isInTransaction) {
             onReplicaOf.accept(master); // for a CONFIG REWRITE that follows
             session.reply().ok();
         }
-        var changes = PendingChanges.of(session);
-        var change = changes.lastChange.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
-        changes.lastChange = change;
-        changes.pendingCount++;
-        var _ = change.thenAccept(error -> work.releaseAndReplyOnClientLoop(session.connection(), () -> {
-            if (!isQueued) {
+        var pendingRoleChanges = PendingChanges.of(session);
+        var change = pendingRoleChanges.lastChange.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
+        pendingRoleChanges.lastChange = change;
+        pendingRoleChanges.pendingRoleChangeCount++;
+        var _ = change.thenAccept(error -> backgroundWork.releaseAndReplyOnClientLoop(session.connection(), () -> {
+            if (!isInTransaction) {
                 session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
-            } else if (--changes.pendingCount == 0) {
+            } else if (--pendingRoleChanges.pendingRoleChangeCount == 0) {
                 session.endWaitAndResume();
             }
         }));
@@ -150,15 +150,15 @@ public final class ReplicationCommands implements Family {
     /// A client's wait for its changes of the role. Those of one transaction run in order, and share one wait.
     private static final class PendingChanges implements Waiting {
         CompletableFuture<?> lastChange = CompletableFuture.completedFuture(null);
-        int pendingCount;
+        int pendingRoleChangeCount;
 
         static PendingChanges of(Session session) {
             if (session.currentWait() instanceof PendingChanges earlier) {
                 return earlier;
             }
-            var changes = new PendingChanges();
-            session.beginWait(changes);
-            return changes;
+            var pendingRoleChanges = new PendingChanges();
+            session.beginWait(pendingRoleChanges);
+            return pendingRoleChanges;
         }
 
         @Override
@@ -173,7 +173,7 @@ public final class ReplicationCommands implements Family {
 
     /// Replies with OK as soon as writes are paused so that the replica can catch up. INFO shows the further progress.
     void failover(Call call) {
-        if (data.servingState().isClusterEnabled()) {
+        if (localDataset.servingState().isClusterEnabled()) {
             throw CommandException.error("FAILOVER not allowed in cluster mode.");
         }
         if (call.count() == 2 && call.at(1).is("ABORT")) {
@@ -199,16 +199,16 @@ public final class ReplicationCommands implements Family {
         boolean isForced = false;
         @Nullable HostAndPort target = null;
         for (int i = 1; i < call.count(); i++) {
-            var word = call.at(i);
-            if (word.is("TIMEOUT") && i + 1 < call.count() && timeoutMs == 0) {
+            var option = call.at(i);
+            if (option.is("TIMEOUT") && i + 1 < call.count() && timeoutMs == 0) {
                 timeoutMs = call.longAt(++i);
                 if (timeoutMs <= 0) {
                     throw CommandException.error("FAILOVER timeout must be greater than 0");
                 }
-            } else if (word.is("TO") && i + 2 < call.count() && target == null) {
+            } else if (option.is("TO") && i + 2 < call.count() && target == null) {
                 target = parseFailoverTarget(call.at(i + 1).toString(), call.longAt(i + 2));
                 i += 2;
-            } else if (word.is("FORCE") && !isForced) {
+            } else if (option.is("FORCE") && !isForced) {
                 isForced = true;
             } else {
                 throw CommandException.SYNTAX;
@@ -267,15 +267,15 @@ public final class ReplicationCommands implements Family {
     /// the master, the state of the link, and the position.
     void role(Call call) {
         var reply = call.reply();
-        long offset = data.journal().end();
+        long offset = localDataset.journal().end();
         if (currentRole.isReportedAsMaster()) {
-            var online =
+            var onlineReplicas =
                     connectedReplicas.all().stream().filter(Replica::isOnline).toList();
             reply.array(3);
             reply.bulk("master");
             reply.integer(offset);
-            reply.array(online.size());
-            for (var replica : online) {
+            reply.array(onlineReplicas.size());
+            for (var replica : onlineReplicas) {
                 reply.array(3);
                 reply.bulk(replica.host());
                 reply.bulk(Integer.toString(replica.port()));
@@ -284,7 +284,7 @@ public final class ReplicationCommands implements Family {
             return;
         }
         var link = currentRole.masterLink();
-        offset = link == null ? offset : link.replicationOffset(data.journal());
+        offset = link == null ? offset : link.replicationOffset(localDataset.journal());
         var master = currentRole.masterReportedToClients();
         reply.array(5);
         reply.bulk("slave");
@@ -304,16 +304,17 @@ public final class ReplicationCommands implements Family {
     /// Replies with the number of replicas that have the client's last write, after `timeout` milliseconds at the
     /// latest; 0 for no timeout. In a transaction or a script it does not wait.
     void waitReplicas(Call call) {
-        long replicas = call.longAt(1);
+        long requiredReplicas = call.longAt(1);
         long timeoutMs = call.timeoutMsAt(2);
         if (!currentRole.isMaster()) {
             throw CommandException.WAIT_ON_REPLICA;
         }
-        int acknowledged = connectedReplicas.received(lastWritePosition(call));
-        if (acknowledged >= replicas || !call.mayBlockSession()) {
-            call.reply().integer(acknowledged);
+        int acknowledgedCount = connectedReplicas.received(lastWritePosition(call));
+        if (acknowledgedCount >= requiredReplicas || !call.mayBlockSession()) {
+            call.reply().integer(acknowledgedCount);
         } else {
-            replicaWaits.awaitReplicas(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
+            replicaWaits.blockUntilReplicated(
+                    call.session(), (int) Math.min(Integer.MAX_VALUE, requiredReplicas), timeoutMs);
         }
     }
 
@@ -327,31 +328,34 @@ public final class ReplicationCommands implements Family {
     /// Replies with two numbers: 1 if this node has the client's last write on disk, otherwise 0; and the number of
     /// replicas that have it on disk.
     void waitaof(Call call) {
-        long local = call.longAt(1);
-        if (local < 0 || local > 1) {
+        long requiredLocalSyncs = call.longAt(1);
+        if (requiredLocalSyncs < 0 || requiredLocalSyncs > 1) {
             throw CommandException.NOT_ZERO_OR_ONE;
         }
-        long replicas = call.at(2).isLong() ? call.longAt(2) : -1;
-        if (replicas < 0) {
+        long requiredReplicas = call.at(2).isLong() ? call.longAt(2) : -1;
+        if (requiredReplicas < 0) {
             throw CommandException.NOT_POSITIVE;
         }
         long timeoutMs = call.timeoutMsAt(3);
         if (!currentRole.isMaster()) {
             throw CommandException.WAITAOF_ON_REPLICA;
         }
-        if (local > 0 && !data.recovery().appendOnlyFile().isEnabled()) {
+        if (requiredLocalSyncs > 0 && !localDataset.recovery().appendOnlyFile().isEnabled()) {
             throw CommandException.WAITAOF_WITHOUT_APPENDONLY;
         }
         long position = lastWritePosition(call);
-        int localCount = replicaWaits.local(position);
+        int localSyncCount = replicaWaits.local(position);
         int replicaCount = connectedReplicas.durable(position);
-        if ((localCount >= local && replicaCount >= replicas) || !call.mayBlockSession()) {
+        if ((localSyncCount >= requiredLocalSyncs && replicaCount >= requiredReplicas) || !call.mayBlockSession()) {
             call.reply().array(2);
-            call.reply().integer(localCount);
+            call.reply().integer(localSyncCount);
             call.reply().integer(replicaCount);
         } else {
-            replicaWaits.awaitDurable(
-                    call.session(), (int) local, (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
+            replicaWaits.blockUntilDurable(
+                    call.session(),
+                    (int) requiredLocalSyncs,
+                    (int) Math.min(Integer.MAX_VALUE, requiredReplicas),
+                    timeoutMs);
         }
     }
 

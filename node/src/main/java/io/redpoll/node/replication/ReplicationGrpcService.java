@@ -37,20 +37,20 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// The limit for a node ID, which appears in INFO and in the log.
     private static final int NODE_ID_LENGTH_MAX = 255;
 
-    private final ReplicaAdmission admission;
+    private final ReplicaAdmission replicaAdmission;
     private final ConnectedReplicas replicas;
     private final Supplier<ReplicationConfig> config;
     private final MonotonicClock clock;
 
     /// Includes the streams whose feed has ended, as long as they have unsent output.
-    private final AtomicInteger streamCount = new AtomicInteger();
+    private final AtomicInteger openReplicaStreamCount = new AtomicInteger();
 
     ReplicationGrpcService(
-            ReplicaAdmission admission,
+            ReplicaAdmission replicaAdmission,
             ConnectedReplicas replicas,
             Supplier<ReplicationConfig> config,
             MonotonicClock clock) {
-        this.admission = admission;
+        this.replicaAdmission = replicaAdmission;
         this.replicas = replicas;
         this.config = config;
         this.clock = clock;
@@ -59,16 +59,16 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     @Override
     public StreamObserver<ReplicaMessage> stream(StreamObserver<MasterMessage> observer) {
         var replicaStream = (ServerCallStreamObserver<MasterMessage>) observer;
-        int count = streamCount.incrementAndGet();
+        int openStreamCount = openReplicaStreamCount.incrementAndGet();
         var receiver = new ReplicaMessages(replicaStream, PeerConnection.current());
         Context.current().addListener(over -> receiver.releaseReference(), Runnable::run);
         replicaStream.setOnReadyThreshold(
-                count <= STREAMS_WITH_LARGE_BUFFER_MAX ? SEND_BUFFER_BYTES : SEND_BUFFER_BYTES / 8);
+                openStreamCount <= STREAMS_WITH_LARGE_BUFFER_MAX ? SEND_BUFFER_BYTES : SEND_BUFFER_BYTES / 8);
         // With a handler, sending to a replica that has disconnected is not an error.
         replicaStream.setOnCancelHandler(receiver::onDisconnected);
         replicaStream.setOnReadyHandler(receiver::onReady);
-        if (count > 2 * ConnectedReplicas.REPLICAS_MAX) {
-            receiver.hasHello = true;
+        if (openStreamCount > 2 * ConnectedReplicas.REPLICAS_MAX) {
+            receiver.hasReceivedHello = true;
             replicaStream.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR)
                     .asRuntimeException());
@@ -79,10 +79,10 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     @Override
     public void standby(StandbyRequest request, StreamObserver<StandbyHeartbeat> observer) {
         var call = (ServerCallStreamObserver<StandbyHeartbeat>) observer;
-        var checks = PeerConnection.current()
+        var heartbeatTask = PeerConnection.current()
                 .eventLoop()
                 .scheduleWithFixedDelay(() -> sendStandbyHeartbeat(request.getNodeId(), call), 1, 1, TimeUnit.SECONDS);
-        call.setOnCancelHandler(() -> checks.cancel(false));
+        call.setOnCancelHandler(() -> heartbeatTask.cancel(false));
         call.onNext(StandbyHeartbeat.getDefaultInstance());
     }
 
@@ -90,7 +90,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     private void sendStandbyHeartbeat(String nodeId, ServerCallStreamObserver<StandbyHeartbeat> call) {
         for (var replica : replicas.grpcReplicas()) {
             if (replica.nodeId().equals(nodeId) && replica.eventLoopStallNs() > 0 && call.isReady()) {
-                replica.progress().markHeard(clock.nowNs());
+                replica.progress().noteMessageReceived(clock.nowNs());
                 call.onNext(StandbyHeartbeat.getDefaultInstance());
             }
         }
@@ -98,24 +98,24 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
 
     private final class ReplicaMessages implements StreamObserver<ReplicaMessage> {
         private final ServerCallStreamObserver<MasterMessage> replicaStream;
-        private final PeerConnection peer;
+        private final PeerConnection peerConnection;
 
         /// The call, and the thread that handles its first message. The stream counts until both have ended.
         private final AtomicInteger referenceCount = new AtomicInteger(1);
 
-        private boolean hasHello;
+        private boolean hasReceivedHello;
         private volatile boolean isDisconnected;
         private volatile @Nullable GrpcReplica replica;
 
-        ReplicaMessages(ServerCallStreamObserver<MasterMessage> replicaStream, PeerConnection peer) {
+        ReplicaMessages(ServerCallStreamObserver<MasterMessage> replicaStream, PeerConnection peerConnection) {
             this.replicaStream = replicaStream;
-            this.peer = peer;
+            this.peerConnection = peerConnection;
         }
 
         @Override
         public void onNext(ReplicaMessage message) {
-            if (message.hasHello() && !hasHello && referenceCount.compareAndSet(1, 2)) {
-                hasHello = true;
+            if (message.hasHello() && !hasReceivedHello && referenceCount.compareAndSet(1, 2)) {
+                hasReceivedHello = true;
                 Thread.startVirtualThread(() -> {
                     try {
                         handleHello(message.getHello()); // it may wait for a change of the role
@@ -124,30 +124,36 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
                     }
                 });
             } else if (message.hasAck()) {
-                var current = replica;
-                if (current != null) {
-                    current.onAck(message.getAck());
+                var admittedReplica = replica;
+                if (admittedReplica != null) {
+                    admittedReplica.onAck(message.getAck());
                 }
             }
         }
 
         private void releaseReference() {
             if (referenceCount.decrementAndGet() == 0) {
-                streamCount.decrementAndGet();
+                openReplicaStreamCount.decrementAndGet();
             }
         }
 
         private void handleHello(Hello hello) {
-            var host = hello.getHost().isEmpty() ? peer.peerIp() : hello.getHost();
+            var host = hello.getHost().isEmpty() ? peerConnection.peerIp() : hello.getHost();
             if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NODE_ID_LENGTH_MAX) {
-                refuse(admission.buildRefusal("its address is invalid, or its ID is too long"));
+                refuse(replicaAdmission.buildRefusal("its address is invalid, or its ID is too long"));
                 return;
             }
-            var denial = admission.needsClusterPermission(hello) ? peer.user().permissionError(Right.CLUSTER) : null;
-            var refusal = denial == null ? admission.findRefusal(hello, host) : admission.buildRefusal(denial);
-            var admitted = refusal == null ? admission.register(hello, host, replicaStream, peer.eventLoop()) : null;
+            var permissionError = replicaAdmission.needsClusterPermission(hello)
+                    ? peerConnection.user().permissionError(Right.CLUSTER)
+                    : null;
+            var refusal = permissionError == null
+                    ? replicaAdmission.processHelloAndFindRefusal(hello, host)
+                    : replicaAdmission.buildRefusal(permissionError);
+            var admitted = refusal == null
+                    ? replicaAdmission.tryRegisterReplica(hello, host, replicaStream, peerConnection.eventLoop())
+                    : null;
             if (admitted == null) {
-                refuse(refusal == null ? admission.buildRefusal("not the master") : refusal);
+                refuse(refusal == null ? replicaAdmission.buildRefusal("not the master") : refusal);
                 return;
             }
             replica = admitted;
@@ -163,17 +169,17 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
         }
 
         private void onReady() {
-            var current = replica;
-            if (current != null) {
-                current.wake();
+            var admittedReplica = replica;
+            if (admittedReplica != null) {
+                admittedReplica.wake();
             }
         }
 
         private void onDisconnected() {
             isDisconnected = true;
-            var current = replica;
-            if (current != null) {
-                current.disconnect("the replica has disconnected");
+            var admittedReplica = replica;
+            if (admittedReplica != null) {
+                admittedReplica.disconnect("the replica has disconnected");
             }
         }
 

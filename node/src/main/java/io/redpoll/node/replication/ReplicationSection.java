@@ -18,9 +18,9 @@ import java.util.function.Supplier;
 final class ReplicationSection implements InfoSection {
     private static final String EMPTY_REPLICATION_ID = "0".repeat(40);
 
-    private final CurrentRole role;
+    private final CurrentRole currentRole;
     private final NodeIdentity identity;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final ConnectedReplicas connectedReplicas;
     private final Failover failover;
     private final ServingChecks servingChecks;
@@ -29,18 +29,18 @@ final class ReplicationSection implements InfoSection {
     private final Supplier<JournalConfig> journalConfig;
 
     ReplicationSection(
-            CurrentRole role,
+            CurrentRole currentRole,
             NodeIdentity identity,
-            LocalData data,
+            LocalData localDataset,
             ConnectedReplicas connectedReplicas,
             Failover failover,
             ServingChecks servingChecks,
             StrictGate strictGate,
             Supplier<ReplicationConfig> replicationConfig,
             Supplier<JournalConfig> journalConfig) {
-        this.role = role;
+        this.currentRole = currentRole;
         this.identity = identity;
-        this.data = data;
+        this.localDataset = localDataset;
         this.connectedReplicas = connectedReplicas;
         this.failover = failover;
         this.servingChecks = servingChecks;
@@ -55,20 +55,20 @@ final class ReplicationSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
-        boolean isMaster = role.isReportedAsMaster();
+    public void writeFields(InfoLines to) {
+        boolean isMaster = currentRole.isReportedAsMaster();
         to.addField("role", isMaster ? "master" : "slave");
         if (!isMaster) {
             writeReplicaRoleFields(to);
         }
         writeReplicas(to);
-        writeJournal(to);
+        writeOffsetAndBacklogFields(to);
     }
 
     private void writeReplicaRoleFields(InfoLines to) {
-        var link = role.masterLink();
+        var link = currentRole.masterLink();
         var config = replicationConfig.get();
-        var master = role.masterReportedToClients();
+        var master = currentRole.masterReportedToClients();
         to.addField("master_host", master.host());
         to.addField("master_port", master.port());
         if (link == null) {
@@ -87,11 +87,11 @@ final class ReplicationSection implements InfoSection {
         to.addField("master_link_status", isUp ? "up" : "down");
         to.addField("master_last_io_seconds_ago", isUp ? secondsSince(link.lastHeardAtNs()) : -1);
         to.addField("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
-        long offset = link.replicationOffset(data.journal());
+        long offset = link.replicationOffset(localDataset.journal());
         to.addField("slave_read_repl_offset", offset);
         to.addField("slave_repl_offset", offset);
         if (state == FeedReceiver.Link.SYNC) {
-            to.addField("master_sync_read_bytes", link.syncReceivedBytes());
+            to.addField("master_sync_read_bytes", link.fullSyncReceivedBytes());
         }
         if (!isUp) {
             to.addField("master_link_down_since_seconds", secondsSince(link.downSinceNs()));
@@ -107,41 +107,42 @@ final class ReplicationSection implements InfoSection {
             to.addField(
                     "min_slaves_good_slaves",
                     connectedReplicas.countInSync(
-                            config.replicaLagSecondsMax(), data.monotonicClock().nowNs()));
+                            config.replicaLagSecondsMax(),
+                            localDataset.monotonicClock().nowNs()));
         }
-        int number = 0;
+        int replicaIndex = 0;
         for (var replica : replicas) {
             to.addField(
-                    "slave" + number++,
+                    "slave" + replicaIndex++,
                     "ip=%s,port=%d,state=%s,offset=%d,lag=%d"
                             .formatted(
                                     replica.host(),
                                     replica.port(),
-                                    replica.stage().infoName(),
+                                    replica.stage().nameInInfoReply(),
                                     replica.receivedPosition(),
                                     secondsSince(replica.lastHeardAtNs())));
         }
     }
 
-    private void writeJournal(InfoLines to) {
-        var journal = data.journal();
-        var shard = identity.shardId();
-        long end = journal.end();
-        long from = journal.backlogStartPosition();
-        to.addField("master_failover_state", failover.state().infoName);
-        to.addField("master_replid", shard.isEmpty() ? EMPTY_REPLICATION_ID : shard);
+    private void writeOffsetAndBacklogFields(InfoLines to) {
+        var journal = localDataset.journal();
+        var shardId = identity.shardId();
+        long journalEnd = journal.end();
+        long backlogStart = journal.backlogStartPosition();
+        to.addField("master_failover_state", failover.state().nameInInfoReply);
+        to.addField("master_replid", shardId.isEmpty() ? EMPTY_REPLICATION_ID : shardId);
         to.addField("master_replid2", EMPTY_REPLICATION_ID);
-        to.addField("master_repl_offset", end);
+        to.addField("master_repl_offset", journalEnd);
         to.addField("second_repl_offset", -1);
         to.addField("repl_backlog_active", journal.isRecording());
         to.addField("repl_backlog_size", journalConfig.get().replicationBacklogBytes());
-        to.addField("repl_backlog_first_byte_offset", journal.isRecording() ? from : 0);
-        to.addField("repl_backlog_histlen", journal.isRecording() ? end - from : 0);
+        to.addField("repl_backlog_first_byte_offset", journal.isRecording() ? backlogStart : 0);
+        to.addField("repl_backlog_histlen", journal.isRecording() ? journalEnd - backlogStart : 0);
         to.addField("epoch", journal.epochHistory().epoch());
         to.addField("durable_offset", journal.file().durable());
-        to.addField("cut_off", data.servingState().hasRestriction(ServingState.LEASE_EXPIRED));
-        to.addField("undone_bytes", data.recovery().reloader().rolledBackBytes());
-        to.addField("undone_file", data.recovery().reloader().rolledBackWritesFile());
+        to.addField("cut_off", localDataset.servingState().hasRestriction(ServingState.LEASE_EXPIRED));
+        to.addField("undone_bytes", localDataset.recovery().reloader().rolledBackBytes());
+        to.addField("undone_file", localDataset.recovery().reloader().rolledBackWritesFile());
         writeStrictModeFields(to);
     }
 
@@ -154,7 +155,8 @@ final class ReplicationSection implements InfoSection {
         }
     }
 
-    private long secondsSince(long ns) {
-        return Math.max(0, TimeUnit.NANOSECONDS.toSeconds(data.monotonicClock().nowNs() - ns));
+    private long secondsSince(long timestampNs) {
+        return Math.max(
+                0, TimeUnit.NANOSECONDS.toSeconds(localDataset.monotonicClock().nowNs() - timestampNs));
     }
 }

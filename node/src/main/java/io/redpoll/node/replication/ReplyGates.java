@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 /// own, and checks them again when a replica has acknowledged, the disk has caught up, or a lease was granted.
 /// Safe for any thread.
 final class ReplyGates implements AcknowledgementListener {
-    private final LocalData data;
+    private final LocalData localDataset;
     private final ConnectedReplicas connectedReplicas;
     private final StrictAgreement strictAgreement;
     private final StrictGate strictGate;
@@ -28,30 +28,31 @@ final class ReplyGates implements AcknowledgementListener {
     private final LeaseGate leaseGate;
 
     /// @param sentinels are asked for write leases
-    /// @param isMonitored whether sentinels have watched this node, even if they do not reach it now
+    /// @param isMonitoredBySentinels whether sentinels have watched this node, even if they do not reach it now
     ReplyGates(
-            LocalData data,
+            LocalData localDataset,
             NodeIdentity identity,
             ConnectedReplicas connectedReplicas,
             WatchingSentinels sentinels,
-            BooleanSupplier isMonitored) {
-        this.data = data;
+            BooleanSupplier isMonitoredBySentinels) {
+        this.localDataset = localDataset;
         this.connectedReplicas = connectedReplicas;
-        var journal = data.journal();
-        strictAgreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.monotonicClock());
-        var journalGate = new JournalGate(journal, data.recovery().appendOnlyFile()::isForRewriteOnly);
+        var journal = localDataset.journal();
+        strictAgreement = new StrictAgreement(
+                connectedReplicas.quorum(), journal, isMonitoredBySentinels, localDataset.monotonicClock());
+        var journalGate = new JournalGate(journal, localDataset.recovery().appendOnlyFile()::isForRewriteOnly);
         strictGate = new StrictGate(
                 journal,
                 connectedReplicas.quorum(),
                 journalGate,
                 strictAgreement,
-                data.servingState(),
-                data.monotonicClock());
+                localDataset.servingState(),
+                localDataset.monotonicClock());
         writeLease = new WriteLease(
-                data.servingState(),
+                localDataset.servingState(),
                 identity::shardId,
                 new LeaseGrantors(connectedReplicas, sentinels),
-                data.monotonicClock());
+                localDataset.monotonicClock());
         leaseGate = new LeaseGate(writeLease, strictGate);
     }
 
@@ -74,11 +75,11 @@ final class ReplyGates implements AcknowledgementListener {
     }
 
     /// Drops the held replies that the next master may contradict.
-    void onSteppedDown(long masterPeriod) {
-        boolean isReplicated =
-                connectedReplicas.wasReceivedByAnyReplica(data.journal().end());
-        strictGate.onSteppedDown(masterPeriod, isReplicated);
-        if (!isReplicated) {
+    void onSteppedDown(long masterGeneration) {
+        boolean isLastWriteReplicated =
+                connectedReplicas.wasReceivedByAnyReplica(localDataset.journal().end());
+        strictGate.onSteppedDown(masterGeneration, isLastWriteReplicated);
+        if (!isLastWriteReplicated) {
             writeLease.expireEarly();
         }
     }
@@ -87,14 +88,16 @@ final class ReplyGates implements AcknowledgementListener {
     /// configured, and a replica that can be elected has it. If the cluster map lists no replicas, the append-only
     /// file must have it, if there is one.
     boolean isCrashSafe(long position) {
-        connectedReplicas.quorum().requestImmediateAcks(data.monotonicClock().nowNs());
-        var replicas = data.servingState().slotMap().ownReplicaIds();
-        var file = data.journal().file();
+        connectedReplicas
+                .quorum()
+                .requestImmediateAcks(localDataset.monotonicClock().nowNs());
+        var replicaIds = localDataset.servingState().slotMap().ownReplicaIds();
+        var aofState = localDataset.journal().file();
         return strictGate.areWritesSafeUpTo(position)
-                && (replicas.isEmpty()
-                        ? !file.hasFile() || position <= file.writtenPosition()
-                        : connectedReplicas.hasAnyCandidateReceived(
-                                position, replicas, strictAgreement.configuredAckCount() > 0));
+                && (replicaIds.isEmpty()
+                        ? !aofState.hasFile() || position <= aofState.writtenPosition()
+                        : connectedReplicas.hasAnyElectableReplicaReceived(
+                                position, replicaIds, strictAgreement.configuredAckCount() > 0));
     }
 
     StrictConfig strictConfig() {

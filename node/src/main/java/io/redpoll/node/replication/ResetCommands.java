@@ -37,7 +37,7 @@ public final class ResetCommands implements Family {
     private final ReentrantLock resetLock = new ReentrantLock(true);
     private final RoleChanges roleChanges;
     private final MasterState masterState;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final @Nullable ControlLink controlLink;
     private final Function<String, @Nullable String> deleteLeftoverKeys;
 
@@ -48,12 +48,12 @@ public final class ResetCommands implements Family {
     ResetCommands(
             RoleChanges roleChanges,
             MasterState masterState,
-            LocalData data,
+            LocalData localDataset,
             @Nullable ControlLink controlLink,
             Function<String, @Nullable String> deleteLeftoverKeys) {
         this.roleChanges = roleChanges;
         this.masterState = masterState;
-        this.data = data;
+        this.localDataset = localDataset;
         this.controlLink = controlLink;
         this.deleteLeftoverKeys = deleteLeftoverKeys;
     }
@@ -73,23 +73,23 @@ public final class ResetCommands implements Family {
     /// and one that has replicas first hands its shard over to one of them. HARD does the same as SOFT: the node
     /// keeps its id.
     void clusterReset(Call call) {
-        var link = controlLink;
-        if (link == null) {
+        var sentinelLink = controlLink;
+        if (sentinelLink == null) {
             throw CLUSTER_DISABLED;
         }
         if (call.count() > 2 && !call.at(2).is("HARD") && !call.at(2).is("SOFT")) {
             throw SYNTAX;
         }
         PendingOutcome.startAndReplyWhenDone(
-                call, () -> CompletableFuture.supplyAsync(() -> reset(link), Thread::startVirtualThread));
+                call, () -> CompletableFuture.supplyAsync(() -> reset(sentinelLink), Thread::startVirtualThread));
     }
 
-    private @Nullable String reset(ControlLink link) {
+    private @Nullable String reset(ControlLink sentinelLink) {
         try {
-            var refusal = leaveCluster(link);
+            var refusal = leaveCluster(sentinelLink);
             // The link to the sentinels stays open: until this node joins another cluster, it redirects clients that
             // still ask it for keys.
-            return refusal == null ? link.awaitSentinelReplacement() : refusal;
+            return refusal == null ? sentinelLink.awaitSentinelReplacement() : refusal;
         } catch (CompletionException unanswered) {
             return "the sentinels do not answer: " + PeerErrors.describe(unanswered);
         } catch (IOException e) {
@@ -101,19 +101,19 @@ public final class ResetCommands implements Family {
     }
 
     /// Runs one reset at a time, because each keeps a version of the map while it waits for the sentinels.
-    private @Nullable String leaveCluster(ControlLink link) throws IOException, InterruptedException {
+    private @Nullable String leaveCluster(ControlLink sentinelLink) throws IOException, InterruptedException {
         if (!resetLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             return "another CLUSTER RESET is in progress";
         }
         try {
-            var keysLeft = refusalIfKeysRemain();
-            if (keysLeft != null) {
-                return keysLeft;
+            var keysRemainError = refusalIfKeysRemain();
+            if (keysRemainError != null) {
+                return keysRemainError;
             }
-            var refusal = removeSelfFromClusterMap(link);
-            var slots = data.servingState().slotMap();
+            var refusal = removeSelfFromClusterMap(sentinelLink);
+            var slotMap = localDataset.servingState().slotMap();
             // Another client may have just removed this node by CLUSTER FORGET.
-            return refusal == null || slots.node(slots.ownNodeId()) == null ? roleChanges.leaveShard() : refusal;
+            return refusal == null || slotMap.node(slotMap.ownNodeId()) == null ? roleChanges.leaveShard() : refusal;
         } finally {
             resetLock.unlock();
         }
@@ -123,50 +123,52 @@ public final class ResetCommands implements Family {
         if (masterState.isMaster()) {
             return deleteLeftoverKeys.apply(RoleChanges.RESET_WITH_KEYS_ERROR);
         }
-        boolean awaitsElection = data.servingState().slotMap().isMaster();
-        return awaitsElection && data.keyCount() > 0 ? RoleChanges.RESET_WITH_KEYS_ERROR : null;
+        boolean awaitsElection = localDataset.servingState().slotMap().isMaster();
+        return awaitsElection && localDataset.keyCount() > 0 ? RoleChanges.RESET_WITH_KEYS_ERROR : null;
     }
 
-    private @Nullable String removeSelfFromClusterMap(ControlLink link) throws IOException {
-        var slots = data.servingState().slotMap();
-        var own = slots.shardOfNode(slots.ownNodeId());
-        if (own == null) {
+    private @Nullable String removeSelfFromClusterMap(ControlLink sentinelLink) throws IOException {
+        var slotMap = localDataset.servingState().slotMap();
+        var ownShard = slotMap.shardOfNode(slotMap.ownNodeId());
+        if (ownShard == null) {
             return null;
         }
-        if (slots.version() == 0) { // its slots are only a draft, which no sentinel knows
-            link.forgetDraftMap();
+        if (slotMap.version() == 0) { // its slots are only a draft, which no sentinel knows
+            sentinelLink.forgetDraftMap();
             return null;
         }
-        if (slots.isMaster() && own.getReplicasCount() > 0) {
-            var reply = link.handOverShard(HandOverRequest.newBuilder()
-                            .setNodeId(slots.ownNodeId())
+        if (slotMap.isMaster() && ownShard.getReplicasCount() > 0) {
+            var reply = sentinelLink
+                    .handOverShard(HandOverRequest.newBuilder()
+                            .setNodeId(slotMap.ownNodeId())
                             .setGoal(HandOverGoal.TO_GO)
                             .build())
                     .join();
             if (!reply.getDone()) {
                 return "no replica of this master can take over, so reset or forget them first: " + reply.getReason();
             }
-        } else if (slots.isMaster() && own.getSlotsCount() > 0) {
-            var refusal = propose(
-                    link,
+        } else if (slotMap.isMaster() && ownShard.getSlotsCount() > 0) {
+            var refusal = proposeAndReturnRefusal(
+                    sentinelLink,
                     Proposal.newBuilder()
                             .setAssign(AssignSlots.newBuilder()
-                                    .setNodeId(slots.ownNodeId())
-                                    .addAllSlots(own.getSlotsList())
+                                    .setNodeId(slotMap.ownNodeId())
+                                    .addAllSlots(ownShard.getSlotsList())
                                     .setRemove(true)));
             // A retry is refused if the first attempt has succeeded without an answer.
-            var now = data.servingState().slotMap().shardOfNode(slots.ownNodeId());
-            if (refusal != null && now != null && now.getSlotsCount() > 0) {
+            var ownShardAfterProposal = localDataset.servingState().slotMap().shardOfNode(slotMap.ownNodeId());
+            if (refusal != null && ownShardAfterProposal != null && ownShardAfterProposal.getSlotsCount() > 0) {
                 return refusal;
             }
         }
-        return propose(
-                link, Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(slots.ownNodeId())));
+        return proposeAndReturnRefusal(
+                sentinelLink,
+                Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(slotMap.ownNodeId())));
     }
 
     /// Retries, because this node may just be connecting to another sentinel if other nodes are reset, too.
-    private static @Nullable String propose(ControlLink link, Proposal.Builder proposal) {
-        var reply = link.proposeAndWait(proposal.build());
+    private static @Nullable String proposeAndReturnRefusal(ControlLink sentinelLink, Proposal.Builder proposal) {
+        var reply = sentinelLink.proposeAndWait(proposal.build());
         return reply.getAccepted() ? null : reply.getReason();
     }
 }

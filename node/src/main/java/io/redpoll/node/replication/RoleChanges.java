@@ -33,12 +33,12 @@ final class RoleChanges {
     /// How long a replica waits for the result of an election. SENTINEL RESET can make the sentinels forget it.
     private static final long ELECTION_RESULT_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
 
-    private final ShardRole role;
-    private final ShardAssignment assignment;
-    private final RoleEffects effects;
+    private final ShardRole shardRole;
+    private final ShardAssignment shardAssignment;
+    private final RoleEffects roleEffects;
     private final NodeIdentity identity;
-    private final LocalData data;
-    private final DataReplacement replacement;
+    private final LocalData localDataset;
+    private final DataReplacement dataReplacement;
     private final EpochPersistence epochPersistence;
     private final MasterLinks masterLinks;
     private final StandaloneRole standaloneRole;
@@ -53,24 +53,24 @@ final class RoleChanges {
 
     /// @param hasSentinels whether any sentinel monitors this node
     RoleChanges(
-            ShardRole role,
-            ShardAssignment assignment,
-            RoleEffects effects,
+            ShardRole shardRole,
+            ShardAssignment shardAssignment,
+            RoleEffects roleEffects,
             NodeIdentity identity,
-            LocalData data,
-            DataReplacement replacement,
+            LocalData localDataset,
+            DataReplacement dataReplacement,
             EpochPersistence epochPersistence,
             MasterLinks masterLinks,
             StandaloneRole standaloneRole,
             ReplyGates replyGates,
             LostWritesCheck lostWritesCheck,
             BooleanSupplier hasSentinels) {
-        this.role = role;
-        this.assignment = assignment;
-        this.effects = effects;
+        this.shardRole = shardRole;
+        this.shardAssignment = shardAssignment;
+        this.roleEffects = roleEffects;
         this.identity = identity;
-        this.data = data;
-        this.replacement = replacement;
+        this.localDataset = localDataset;
+        this.dataReplacement = dataReplacement;
         this.epochPersistence = epochPersistence;
         this.masterLinks = masterLinks;
         this.standaloneRole = standaloneRole;
@@ -82,21 +82,21 @@ final class RoleChanges {
     /// Sets the first role. In a cluster there is none until the map or a sentinel gives one. Otherwise it is the
     /// role before the restart, or the configured one.
     ///
-    /// @param loaded what was found on disk; null without an append-only file
-    void setInitialRole(@Nullable AofLoadResult loaded) throws IOException {
-        synchronized (role) {
-            startupFiles = StartFiles.of(loaded, data, identity, replyGates.strictConfig());
+    /// @param aofLoadResult what was found on disk; null without an append-only file
+    void setInitialRole(@Nullable AofLoadResult aofLoadResult) throws IOException {
+        synchronized (shardRole) {
+            startupFiles = StartFiles.of(aofLoadResult, localDataset, identity, replyGates.strictConfig());
             masterLinks.setHasCompleteCopy(startupFiles.areComplete());
-            if (loaded != null && loaded.wasExternallyEdited()) {
+            if (aofLoadResult != null && aofLoadResult.wasExternallyEdited()) {
                 epochPersistence.markAofEdited();
             }
-            if (!data.servingState().isClusterEnabled()) {
+            if (!localDataset.servingState().isClusterEnabled()) {
                 replyGates.writeLease().holdRepliesUntilTermsArrive();
-                standaloneRole.restoreRole(role, effects, loaded, replyGates.strictConfig());
+                standaloneRole.restoreRole(shardRole, roleEffects, aofLoadResult, replyGates.strictConfig());
                 if (!standaloneRole.hasSentinels()) {
                     replyGates.writeLease().forgetTerms();
-                } else if (loaded == null && role.isMaster()) {
-                    lostWritesCheck.recordRestartPosition();
+                } else if (aofLoadResult == null && shardRole.isMaster()) {
+                    lostWritesCheck.recordRestartAndPauseWrites();
                 }
             }
         }
@@ -106,24 +106,26 @@ final class RoleChanges {
     /// need not know. The caller holds the monitor of the role.
     Optional<Position> positionForElection() {
         return masterLinks.currentLink() == null
-                ? startupFiles.filesEndIfDataUnchanged(data, identity).or(this::endOfWritesToReport)
+                ? startupFiles.filesEndIfDataUnchanged(localDataset, identity).or(this::endOfWritesToReport)
                 : Optional.empty();
     }
 
     /// Empty if the journal's end, and whether this node is caught up, already tell the sentinels what it has.
     private Optional<Position> endOfWritesToReport() {
-        var end = data.endOfWrites();
-        boolean isEnding =
-                data.servingState().hasRestriction(ServingState.SHUTTING_DOWN) && masterLinks.hasCompleteCopy();
-        return isEnding || !end.equals(data.journalPosition()) ? Optional.of(end) : Optional.empty();
+        var end = localDataset.endOfWrites();
+        boolean isShuttingDownWithFullCopy =
+                localDataset.servingState().hasRestriction(ServingState.SHUTTING_DOWN) && masterLinks.hasCompleteCopy();
+        return isShuttingDownWithFullCopy || !end.equals(localDataset.journalPosition())
+                ? Optional.of(end)
+                : Optional.empty();
     }
 
     /// Follows the master that the map names, if that is another node. The map alone never makes this node the
     /// master.
     void onSlotMapChanged(SlotMap map) {
-        synchronized (role) {
-            assignment.apply(map);
-            effects.pauseWhileMasterUnknown();
+        synchronized (shardRole) {
+            shardAssignment.applyClusterMap(map);
+            roleEffects.pauseWhileMasterUnknown();
             replyGates.strictGate().releaseSafeReplies(); // a replica may have become a voter
         }
     }
@@ -133,18 +135,18 @@ final class RoleChanges {
     /// @return null on success, otherwise the reason of the failure
     @Nullable
     String leaveShard() throws IOException, InterruptedException {
-        synchronized (role) {
-            if (data.servingState().slotMap().shardOfNode(identity.nodeId()) != null) {
+        synchronized (shardRole) {
+            if (localDataset.servingState().slotMap().shardOfNode(identity.nodeId()) != null) {
                 return "this node was added to a cluster again";
             }
-            if (role.isMaster()) {
-                role.stepDown("this node leaves the cluster");
-                if (data.keyCount() > 0) {
+            if (shardRole.isMaster()) {
+                shardRole.stepDown("this node leaves the cluster");
+                if (localDataset.keyCount() > 0) {
                     return RESET_WITH_KEYS_ERROR;
                 }
             }
-            masterLinks.stop();
-            replacement.replaceByEmptyData();
+            masterLinks.stopCurrentLink();
+            dataReplacement.replaceByEmptyData();
             identity.leaveShard();
             masterLinks.setHasCompleteCopy(false);
             return null;
@@ -153,36 +155,39 @@ final class RoleChanges {
 
     /// REPLICAOF: follows the server at an address, whatever data is here. Waits for the disk.
     void replicaOf(String host, int port) throws IOException {
-        synchronized (role) {
-            role.follow(Master.atAddress(host, port));
+        synchronized (shardRole) {
+            shardRole.follow(Master.atAddress(host, port));
         }
     }
 
     /// REPLICAOF NO ONE: becomes the master in a new epoch, and no longer waits for the sentinels that watched
     /// this node before.
     void replicaOfNoOne() throws IOException {
-        synchronized (role) {
+        synchronized (shardRole) {
             standaloneRole.saveHasSentinels(false);
             replyGates.writeLease().forgetTerms();
             replyGates.strictGate().releaseSafeReplies();
-            if (!role.isMaster()) {
-                masterLinks.stop();
-                role.becomeMaster(role.nextEpoch(), role.newCoordinatorNameForSelf());
+            if (!shardRole.isMaster()) {
+                masterLinks.stopCurrentLink();
+                shardRole.becomeMaster(shardRole.nextEpoch(), shardRole.newCoordinatorNameForSelf());
             }
         }
     }
 
     /// Called when the master turns out to be of the other kind (Redpoll node or Redis server).
-    void replaceLink(MasterLink former, Master found) {
-        synchronized (role) {
-            if (!former.equals(masterLinks.currentLink())) {
+    void replaceLink(MasterLink formerLink, Master discoveredMaster) {
+        synchronized (shardRole) {
+            if (!formerLink.equals(masterLinks.currentLink())) {
                 return;
             }
             try {
-                masterLinks.stop();
-                role.follow(found);
+                masterLinks.stopCurrentLink();
+                shardRole.follow(discoveredMaster);
             } catch (IOException e) {
-                LOG.log(Level.SEVERE, "Cannot follow " + found + ": writing this node's role to disk failed", e);
+                LOG.log(
+                        Level.SEVERE,
+                        "Cannot follow " + discoveredMaster + ": writing this node's role to disk failed",
+                        e);
             }
         }
     }
@@ -192,21 +197,21 @@ final class RoleChanges {
         if (lostWritesCheck.isUnchangedSinceRestart()) {
             checkForLostWrites(hello);
         }
-        if (role.isSupersededBy(hello)) {
-            synchronized (role) {
-                role.stepDownIfSuperseded(hello);
+        if (shardRole.isSupersededBy(hello)) {
+            synchronized (shardRole) {
+                shardRole.stepDownIfSuperseded(hello);
             }
         }
     }
 
     /// Makes a restarted master wait for an election if a replica may have newer data.
     private void checkForLostWrites(Hello hello) {
-        synchronized (role) {
-            if (role.isMaster() && lostWritesCheck.detectLostWrites(hello)) {
-                startupFiles = StartFiles.of(null, data, identity, replyGates.strictConfig());
+        synchronized (shardRole) {
+            if (shardRole.isMaster() && lostWritesCheck.detectLostWrites(hello)) {
+                startupFiles = StartFiles.of(null, localDataset, identity, replyGates.strictConfig());
                 masterLinks.setHasCompleteCopy(false);
-                effects.holdCommands();
-                role.stepDown(
+                roleEffects.holdCommands();
+                shardRole.stepDown(
                         "a replica may have writes that this node has lost in its restart. The sentinels will elect a"
                                 + " master. If there are no sentinels, send REPLICAOF NO ONE to the node with the newest data");
             }
@@ -219,7 +224,9 @@ final class RoleChanges {
         if (link != null && link.isReplacedDataDurable()) {
             recordDataReplaced(link);
         }
-        if (!data.servingState().isClusterEnabled() && !standaloneRole.hasSentinels() && hasSentinels.getAsBoolean()) {
+        if (!localDataset.servingState().isClusterEnabled()
+                && !standaloneRole.hasSentinels()
+                && hasSentinels.getAsBoolean()) {
             noteSentinels();
         }
         if (isReplicaWithoutMaster()) {
@@ -228,10 +235,10 @@ final class RoleChanges {
     }
 
     private void recordDataReplaced(MasterLink link) throws IOException {
-        synchronized (role) {
+        synchronized (shardRole) {
             if (link.equals(masterLinks.currentLink())) {
-                link.onDataReplaced();
-                standaloneRole.saveRole(role.masterEpoch(), link.master());
+                link.onReplacedDataDurable();
+                standaloneRole.saveRole(shardRole.masterEpoch(), link.master());
             }
         }
     }
@@ -239,33 +246,33 @@ final class RoleChanges {
     /// Whether an election has ended this replica's link, and no sentinel has named a master since.
     private boolean isReplicaWithoutMaster() {
         return !isClosed
-                && !data.servingState().isClusterEnabled()
+                && !localDataset.servingState().isClusterEnabled()
                 && standaloneRole.expectedMaster() != null
                 && masterLinks.hasHadNoLinkFor(ELECTION_RESULT_WAIT_NS);
     }
 
     /// Connects as after a restart. If that master has become a replica, it names the new one.
     private void followLastMaster() throws IOException {
-        synchronized (role) {
-            var last = standaloneRole.expectedMaster();
-            if (last != null && isReplicaWithoutMaster()) {
-                role.follow(last.withId("").forbiddingDataReplacement());
+        synchronized (shardRole) {
+            var lastMaster = standaloneRole.expectedMaster();
+            if (lastMaster != null && isReplicaWithoutMaster()) {
+                shardRole.follow(lastMaster.withId("").forbiddingDataReplacement());
             }
         }
     }
 
     private void noteSentinels() throws IOException {
-        synchronized (role) {
+        synchronized (shardRole) {
             standaloneRole.saveHasSentinels(true);
         }
     }
 
     /// Ends the role, because the node stops.
     void close() {
-        synchronized (role) {
+        synchronized (shardRole) {
             isClosed = true;
-            masterLinks.stop();
-            role.close();
+            masterLinks.stopCurrentLink();
+            shardRole.close();
             masterLinks.closePsyncClient();
         }
     }

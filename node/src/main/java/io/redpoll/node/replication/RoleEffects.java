@@ -30,10 +30,10 @@ final class RoleEffects implements ShardRole.Effects {
     private final MasterState masterState;
     private final NodeIdentity identity;
     private final Master ownAddress;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final EpochPersistence epochPersistence;
     private final WriteBarrier writeBarrier;
-    private final KeyWaits keyWaits;
+    private final KeyWaits blockedClientWaits;
     private final ConnectedReplicas replicas;
     private final PsyncReplicas psyncReplicas;
     private final ReplicaWaits replicaWaits;
@@ -48,7 +48,7 @@ final class RoleEffects implements ShardRole.Effects {
 
     /// The master that this node followed last, even if an election has ended the link; null if it has been the
     /// master since.
-    private @Nullable Master lastMaster;
+    private @Nullable Master lastFollowedMaster;
 
     /// @param ownAddress the id and address under which other nodes would follow this node
     /// @param isMonitoredBySentinels whether sentinels have watched this node, even if they do not reach it now
@@ -56,10 +56,10 @@ final class RoleEffects implements ShardRole.Effects {
             MasterState masterState,
             NodeIdentity identity,
             Master ownAddress,
-            LocalData data,
+            LocalData localDataset,
             EpochPersistence epochPersistence,
             WriteBarrier writeBarrier,
-            KeyWaits keyWaits,
+            KeyWaits blockedClientWaits,
             ConnectedReplicas replicas,
             PsyncReplicas psyncReplicas,
             ReplicaWaits replicaWaits,
@@ -74,10 +74,10 @@ final class RoleEffects implements ShardRole.Effects {
         this.masterState = masterState;
         this.identity = identity;
         this.ownAddress = ownAddress;
-        this.data = data;
+        this.localDataset = localDataset;
         this.epochPersistence = epochPersistence;
         this.writeBarrier = writeBarrier;
-        this.keyWaits = keyWaits;
+        this.blockedClientWaits = blockedClientWaits;
         this.replicas = replicas;
         this.psyncReplicas = psyncReplicas;
         this.replicaWaits = replicaWaits;
@@ -93,7 +93,7 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public long keyCount() {
-        return data.keyCount();
+        return localDataset.keyCount();
     }
 
     @Override
@@ -111,19 +111,19 @@ final class RoleEffects implements ShardRole.Effects {
     public boolean hasCompleteCopy() {
         return masterLinks.hasCompleteCopy()
                 && !lostWritesCheck.isStillEmpty()
-                && !data.servingState().hasRestriction(ServingState.SHUTTING_DOWN);
+                && !localDataset.servingState().hasRestriction(ServingState.SHUTTING_DOWN);
     }
 
     @Override
-    public void setHasCompleteCopy(boolean isCaughtUp) {
-        masterLinks.setHasCompleteCopy(isCaughtUp);
+    public void setHasCompleteCopy(boolean hasCompleteCopy) {
+        masterLinks.setHasCompleteCopy(hasCompleteCopy);
     }
 
     @Override
     public void holdCommands() {
         failoverPause.onMasterUnknown();
         if (masterState.isMaster()) { // it steps down next
-            disconnectClients();
+            disconnectClientsIfMonitored();
         }
     }
 
@@ -139,25 +139,25 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void onMasterPeriodEnded(long masterPeriod, String reason) {
-        replyGates.onSteppedDown(masterPeriod);
+    public void onMasterPeriodEnded(long masterGeneration, String reason) {
+        replyGates.onSteppedDown(masterGeneration);
         replicas.disconnectAll("the master stepped down: " + reason);
-        replicaWaits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
-        keyWaits.failAllAfterRoleChange();
+        replicaWaits.failAllWaits(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
+        blockedClientWaits.failAllAfterRoleChange();
     }
 
     /// Disconnects the clients of a replica before it serves as the master, so that its new clients stay connected.
     @Override
     public void onElected() {
-        if (lastMaster != null) {
-            disconnectClients();
+        if (lastFollowedMaster != null) {
+            disconnectClientsIfMonitored();
         }
     }
 
     @Override
     public void beforeEpochBegins(long epoch) throws IOException {
-        data.recovery().missingWrites().beforeBecomingMaster();
-        if (data.recovery().missingWrites().hasAny()) {
+        localDataset.recovery().missingWrites().beforeBecomingMaster();
+        if (localDataset.recovery().missingWrites().hasAny()) {
             psyncReplicas.endStream(MISSING_WRITE_REASON);
             replicas.disconnectAll(MISSING_WRITE_REASON);
         }
@@ -171,55 +171,55 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public void onEpochBegun() {
-        replicas.beginEpoch();
+        replicas.forgetAcksOfRemovedReplicas();
         servingChecks.restartGracePeriod();
         epochPersistence.onEpochBegun();
     }
 
     @Override
     public void onBecameMaster() {
-        lastMaster = null;
-        keyWaits.redirectOrRetryAll();
+        lastFollowedMaster = null;
+        blockedClientWaits.redirectOrRetryAll();
         failoverPause.onMasterKnown();
     }
 
     @Override
     public void stopFollowing() {
-        masterLinks.stop();
+        masterLinks.stopCurrentLink();
     }
 
     @Override
-    public void onMasterAssigned(Master target) {
-        if (lastMaster == null || !lastMaster.hasSameAddress(target)) {
-            disconnectClients();
+    public void onMasterAssigned(Master newMaster) {
+        if (lastFollowedMaster == null || !lastFollowedMaster.hasSameAddress(newMaster)) {
+            disconnectClientsIfMonitored();
         }
     }
 
     /// Makes clients ask the sentinels again. Without sentinels, the role was changed by FAILOVER on
     /// another node, which keeps the clients, as in Redis.
-    private void disconnectClients() {
-        if (!data.servingState().isClusterEnabled() && isMonitoredBySentinels.getAsBoolean()) {
+    private void disconnectClientsIfMonitored() {
+        if (!localDataset.servingState().isClusterEnabled() && isMonitoredBySentinels.getAsBoolean()) {
             sessions.disconnectAllButReplicas();
         }
     }
 
     @Override
-    public boolean tryKeepLink(Master target) {
-        lastMaster = target;
+    public boolean tryKeepLink(Master newMaster) {
+        lastFollowedMaster = newMaster;
         var link = masterLinks.currentLink();
-        return link != null && link.isReusableFor(target);
+        return link != null && link.isReusableFor(newMaster);
     }
 
     @Override
-    public void startFollowing(Master target) throws IOException {
-        masterLinks.stop();
-        standaloneRole.saveRole(masterState.epoch(), target);
-        data.servingState().addRestrictions(ServingState.REPLICA);
-        data.servingState().setMasterAddress(target.host() + ":" + target.port());
-        var opened = masterLinks.createLink(target);
-        servingChecks.checkStaleness();
+    public void startFollowing(Master newMaster) throws IOException {
+        masterLinks.stopCurrentLink();
+        standaloneRole.saveRole(masterState.epoch(), newMaster);
+        localDataset.servingState().addRestrictions(ServingState.REPLICA);
+        localDataset.servingState().setMasterAddress(newMaster.host() + ":" + newMaster.port());
+        var newLink = masterLinks.createAndSetCurrentLink(newMaster);
+        servingChecks.updateStaleReplicaRestriction();
         pauseWhileMasterUnknown();
-        opened.start();
+        newLink.start();
     }
 
     /// Holds commands back while this node does not know which node is the master, and lets them continue when it
@@ -228,10 +228,10 @@ final class RoleEffects implements ShardRole.Effects {
         if (masterState.isMaster()) {
             return; // a pause may still be in progress
         }
-        boolean isUnknown = data.servingState().isClusterEnabled()
-                ? ShardAssignment.isMasterUnknown(data.servingState().slotMap(), identity, ownAddress)
+        boolean isMasterUnknown = localDataset.servingState().isClusterEnabled()
+                ? ShardAssignment.isMasterUnknown(localDataset.servingState().slotMap(), identity, ownAddress)
                 : masterLinks.currentLink() == null;
-        if (isUnknown) {
+        if (isMasterUnknown) {
             failoverPause.onMasterUnknown();
         } else {
             failoverPause.onMasterKnown();

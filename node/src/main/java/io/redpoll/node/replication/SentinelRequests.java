@@ -31,42 +31,42 @@ final class SentinelRequests {
     /// The longest pause that a sentinel may ask for. No command of an operator ends it.
     private static final long WRITE_PAUSE_MS_MAX = 10_000;
 
-    private final ShardRole role;
+    private final ShardRole shardRole;
     private final RoleChanges roleChanges;
     private final NodeIdentity identity;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final ReplyGates replyGates;
-    private final Lease lease;
+    private final Lease leaseGrantedToMaster;
     private final StatusReporter statusReporter;
     private final HandOver handOver;
     private final Failover failover;
     private volatile @Nullable Long electedAtNs;
 
     SentinelRequests(
-            ShardRole role,
+            ShardRole shardRole,
             RoleChanges roleChanges,
             NodeIdentity identity,
-            LocalData data,
+            LocalData localDataset,
             ReplyGates replyGates,
-            Lease lease,
+            Lease leaseGrantedToMaster,
             StatusReporter statusReporter,
             HandOver handOver,
             Failover failover) {
-        this.role = role;
+        this.shardRole = shardRole;
         this.roleChanges = roleChanges;
         this.identity = identity;
-        this.data = data;
+        this.localDataset = localDataset;
         this.replyGates = replyGates;
-        this.lease = lease;
+        this.leaseGrantedToMaster = leaseGrantedToMaster;
         this.statusReporter = statusReporter;
         this.handOver = handOver;
         this.failover = failover;
     }
 
     PromiseReply promiseEpoch(PromiseRequest request) throws IOException {
-        synchronized (role) {
-            var reply = role.promiseEpoch(request).toBuilder();
-            if (!EpochTables.foreignShardOfLastEpoch(data.journal().epochHistory(), identity.shardId())
+        synchronized (shardRole) {
+            var reply = shardRole.promiseEpoch(request).toBuilder();
+            if (!EpochTables.foreignShardOfLastEpoch(localDataset.journal().epochHistory(), identity.shardId())
                     .isEmpty()) {
                 reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
             } else {
@@ -74,21 +74,21 @@ final class SentinelRequests {
             }
             return reply.setReplicaPriority(statusReporter.effectiveReplicaPriority())
                     .setStrict(replyGates.strictAgreement().configuredAckCount() > 0)
-                    .setMasterSilenceMs(lease.sinceLastMessageMs())
+                    .setMasterSilenceMs(leaseGrantedToMaster.timeSinceMasterMessageMs())
                     .setLease(LeaseRequest.newBuilder()
-                            .setFromNs(data.monotonicClock().nowNs()))
+                            .setFromNs(localDataset.monotonicClock().nowNs()))
                     .build();
         }
     }
 
     LeadReply becomeMaster(LeadRequest request) throws IOException {
-        synchronized (role) {
+        synchronized (shardRole) {
             if (request.hasLeaseTerms()) {
                 replyGates.writeLease().applyTerms(request.getLeaseTerms());
             }
-            var reply = role.becomeMaster(request);
+            var reply = shardRole.becomeMaster(request);
             if (reply.getPromoted()) {
-                electedAtNs = data.monotonicClock().nowNs();
+                electedAtNs = localDataset.monotonicClock().nowNs();
                 if (request.hasLease()) {
                     onLeaseGranted(request.getLease());
                 }
@@ -98,9 +98,11 @@ final class SentinelRequests {
     }
 
     /// Whether this node is the master because of an election that has ended less than this time ago.
-    boolean wasElectedWithin(long ns) {
+    boolean wasElectedWithin(long durationNs) {
         var atNs = electedAtNs;
-        return role.isMaster() && atNs != null && data.monotonicClock().nowNs() - atNs < ns;
+        return shardRole.isMaster()
+                && atNs != null
+                && localDataset.monotonicClock().nowNs() - atNs < durationNs;
     }
 
     void applyLeaseTerms(LeaseTerms terms) {
@@ -108,50 +110,52 @@ final class SentinelRequests {
     }
 
     void onLeaseGranted(LeaseRequest request) {
-        if (role.isMaster()) {
+        if (shardRole.isMaster()) {
             replyGates.onLeaseGranted(request);
         }
     }
 
     FollowReply followMaster(FollowRequest request) throws IOException {
-        synchronized (role) {
+        synchronized (shardRole) {
             if (!request.getForNewNode()) {
-                return role.follow(request);
+                return shardRole.follow(request);
             }
-            if (!identity.startedWithoutShard() || data.servingState().isClusterEnabled()) {
+            if (!identity.startedWithoutShard() || localDataset.servingState().isClusterEnabled()) {
                 return FollowReply.newBuilder()
                         .setReason("it is not a new node, and may belong to another master. If not, send it REPLICAOF")
                         .build();
             }
-            role.followAssignedMaster(Master.atAddress(request.getMasterHost(), request.getMasterPort()));
+            shardRole.followAssignedMaster(Master.atAddress(request.getMasterHost(), request.getMasterPort()));
             return FollowReply.newBuilder().setFollowing(true).build();
         }
     }
 
     AgreeReply agreeOnVoters(AgreeRequest request) {
-        synchronized (role) {
-            var reply = role.agreeOnVoters(request);
+        synchronized (shardRole) {
+            var reply = shardRole.agreeOnVoters(request);
             replyGates.strictGate().releaseSafeReplies();
             return reply;
         }
     }
 
     PauseReply pauseWrites(PauseRequest request) {
-        synchronized (role) {
+        synchronized (shardRole) {
             var refusal = pauseRefusalReason(request);
             if (refusal != null) {
                 return PauseReply.newBuilder()
                         .setReason(refusal)
-                        .setPosition(data.journalPosition())
+                        .setPosition(localDataset.journalPosition())
                         .build();
             }
-            long endNs = data.monotonicClock().nowNs() + TimeUnit.MILLISECONDS.toNanos(request.getMilliseconds());
+            long pauseDeadlineNs =
+                    localDataset.monotonicClock().nowNs() + TimeUnit.MILLISECONDS.toNanos(request.getMilliseconds());
             boolean isPaused = handOver.pauseWrites(
-                    request.getMilliseconds(), () -> data.monotonicClock().nowNs() - endNs > 0);
+                    request.getMilliseconds(),
+                    () -> localDataset.monotonicClock().nowNs() - pauseDeadlineNs > 0);
             return PauseReply.newBuilder()
                     .setPaused(isPaused)
                     .setReason(isPaused ? "" : "a slow command has not ended")
-                    .setPosition(data.journalPosition())
+                    .setPosition(localDataset.journalPosition())
                     .build();
         }
     }
@@ -160,9 +164,9 @@ final class SentinelRequests {
         if (Integer.toUnsignedLong(request.getMilliseconds()) > WRITE_PAUSE_MS_MAX) {
             return "a pause may last at most " + WRITE_PAUSE_MS_MAX + " ms";
         }
-        if (!role.isMasterInEpoch(request.getEpoch())) {
-            return role.isMaster()
-                    ? "this node is the master in epoch " + role.masterEpoch()
+        if (!shardRole.isMasterInEpoch(request.getEpoch())) {
+            return shardRole.isMaster()
+                    ? "this node is the master in epoch " + shardRole.masterEpoch()
                     : "this node is not the master";
         }
         // This pause would replace that of FAILOVER, and writes would continue while the replica takes over.

@@ -32,8 +32,8 @@ final class ServingChecks {
     /// second.
     private static final long REPLICA_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    private final CurrentRole role;
-    private final LocalData data;
+    private final CurrentRole currentRole;
+    private final LocalData localDataset;
     private final ConnectedReplicas replicas;
     private final Supplier<ReplicationConfig> config;
     private final ReplyGates replyGates;
@@ -52,23 +52,23 @@ final class ServingChecks {
     private volatile long lastHadEnoughVotersNs;
 
     ServingChecks(
-            CurrentRole role,
-            LocalData data,
+            CurrentRole currentRole,
+            LocalData localDataset,
             ConnectedReplicas replicas,
             Supplier<ReplicationConfig> config,
             ReplyGates replyGates,
             DataLossPolicy dataLossPolicy) {
-        this.role = role;
-        this.data = data;
+        this.currentRole = currentRole;
+        this.localDataset = localDataset;
         this.replicas = replicas;
         this.config = config;
         this.replyGates = replyGates;
         this.dataLossPolicy = dataLossPolicy;
-        this.lastUpToDateNs = data.monotonicClock().nowNs();
+        this.lastUpToDateNs = localDataset.monotonicClock().nowNs();
     }
 
     private long nowNs() {
-        return data.monotonicClock().nowNs();
+        return localDataset.monotonicClock().nowNs();
     }
 
     /// Restarts the grace period in which a new master's replicas can connect.
@@ -77,8 +77,8 @@ final class ServingChecks {
         lastHadEnoughVotersNs = lastHadEnoughReplicasNs;
     }
 
-    void run() {
-        if (role.hasAllData()) {
+    void runPeriodicCheck() {
+        if (currentRole.isMasterOrConnectedReplica()) {
             lastUpToDateNs = nowNs();
             wasEverUpToDate = true;
         }
@@ -87,26 +87,28 @@ final class ServingChecks {
 
     /// Applies the current configuration.
     void updateRestrictions() {
-        checkMinReplicas();
-        checkQuorum();
-        checkStaleness();
+        updateMinReplicasRestriction();
+        updateQuorumRestriction();
+        updateStaleReplicaRestriction();
     }
 
-    void checkStaleness() {
-        var link = role.masterLink();
+    void updateStaleReplicaRestriction() {
+        var link = currentRole.masterLink();
         setRestriction(
                 ServingState.STALE_REPLICA,
-                !role.isMaster()
+                !currentRole.isMaster()
                         && (!config.get().servesStaleData() || dataLossPolicy.refusesReads())
                         && (link == null || link.linkState() != FeedReceiver.Link.CONNECTED));
     }
 
-    private void checkMinReplicas() {
+    private void updateMinReplicasRestriction() {
         var settings = config.get();
-        boolean areFew = settings.replicasToWriteMin() > 0
+        boolean hasTooFewReplicas = settings.replicasToWriteMin() > 0
                 && settings.replicaLagSecondsMax() > 0
                 && replicas.countInSync(settings.replicaLagSecondsMax(), nowNs()) < settings.replicasToWriteMin();
-        setRestriction(ServingState.TOO_FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithFreeDisk()));
+        setRestriction(
+                ServingState.TOO_FEW_REPLICAS,
+                currentRole.isMaster() && (hasTooFewReplicas || lacksReplicasWithFreeDisk()));
     }
 
     /// In strict mode, a write that too few replicas can store would hold back all later replies, also those to reads.
@@ -117,21 +119,21 @@ final class ServingChecks {
                 && replicas.countGrpcReplicasWithFreeDisk() < settings.requiredReplicas();
     }
 
-    private void checkQuorum() {
+    private void updateQuorumRestriction() {
         var settings = replyGates.strictConfig();
         long nowNs = nowNs();
-        boolean isSavedHere = settings.durability() == Durability.MEMORY
-                || data.journal().file().hasFile();
-        boolean needsNone = !settings.isStrict() || !role.isMaster();
+        boolean hasRequiredLocalDurability = settings.durability() == Durability.MEMORY
+                || localDataset.journal().file().hasFile();
+        boolean needsNoQuorum = !settings.isStrict() || !currentRole.isMaster();
         var quorum = replicas.quorum();
-        if (needsNone
-                || (isSavedHere
+        if (needsNoQuorum
+                || (hasRequiredLocalDurability
                         && quorum.countAnsweringReplicas(nowNs - REPLICA_TIMEOUT_NS, settings)
                                 >= settings.requiredReplicas())) {
             lastHadEnoughReplicasNs = nowNs;
         }
-        if (needsNone
-                || (isSavedHere
+        if (needsNoQuorum
+                || (hasRequiredLocalDurability
                         && quorum.countAnsweringVoters(nowNs - REPLICA_TIMEOUT_NS, settings)
                                 >= settings.requiredReplicas())) {
             lastHadEnoughVotersNs = nowNs;
@@ -143,7 +145,7 @@ final class ServingChecks {
     }
 
     private void setRestriction(int restriction, boolean isRestricted) {
-        var state = data.servingState();
+        var state = localDataset.servingState();
         if (isRestricted && !state.hasRestriction(restriction)) {
             state.addRestrictions(restriction);
         } else if (!isRestricted && state.hasRestriction(restriction)) {
@@ -152,10 +154,11 @@ final class ServingChecks {
     }
 
     /// Number of replicas that have all data and have answered recently.
-    int replicasInSync() {
+    int inSyncReplicaCount() {
         var settings = config.get();
-        int seconds = settings.replicaLagSecondsMax() > 0 ? settings.replicaLagSecondsMax() : DEFAULT_LAG_SECONDS_MAX;
-        return replicas.countInSync(seconds, nowNs());
+        int lagSecondsMax =
+                settings.replicaLagSecondsMax() > 0 ? settings.replicaLagSecondsMax() : DEFAULT_LAG_SECONDS_MAX;
+        return replicas.countInSync(lagSecondsMax, nowNs());
     }
 
     /// Whether this node's data has been up to date at any time since the node started.
@@ -165,7 +168,9 @@ final class ServingChecks {
 
     /// The time since this node was last the master or linked to its master, or else since its start.
     long linkDownMs() {
-        return role.hasAllData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - lastUpToDateNs));
+        return currentRole.isMasterOrConnectedReplica()
+                ? 0
+                : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - lastUpToDateNs));
     }
 
     /// Whether this node's data was up to date within the last ten seconds.
@@ -175,10 +180,10 @@ final class ServingChecks {
 
     /// Whether replies can be sent in strict mode, for INFO.
     String strictModeStatus() {
-        if (!role.isMaster()) {
+        if (!currentRole.isMaster()) {
             return "replica";
         }
-        if (data.servingState().hasRestriction(ServingState.NO_QUORUM)) {
+        if (localDataset.servingState().hasRestriction(ServingState.NO_QUORUM)) {
             return "too_few_replicas";
         }
         boolean lacksVoters = lastHadEnoughReplicasNs - lastHadEnoughVotersNs > MISSING_REPLICAS_GRACE_NS;

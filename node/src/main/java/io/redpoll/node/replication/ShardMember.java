@@ -64,7 +64,7 @@ public final class ShardMember implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShardMember.class.getName());
 
     private final NodeIdentity identity;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Supplier<ReplicationConfig> config;
     private final WatchingSentinels sentinels;
     private final MasterState masterState = new MasterState();
@@ -80,26 +80,27 @@ public final class ShardMember implements AutoCloseable {
     private final ReplicaAdmission replicaAdmission;
     private final StatusReporter statusReporter;
     private final Failover failover;
-    private final TakeOver takeOver;
+    private final TakeOver takeOverHandler;
     private final SentinelRequests sentinelRequests;
 
-    /// @param address the host and the ports that this node announces; an empty host means the one that others see
+    /// @param ownNodeEntry the host and the ports that this node announces; an empty host means the one that
+    ///     others see
     /// @param tls encrypts links to Redis servers if `tls-replication` is on
     /// @param hasSentinels whether any sentinel monitors this node, or the cluster map lists it
     public ShardMember(
             NodeIdentity identity,
-            NodeEntry address,
-            PeerChannels peers,
+            NodeEntry ownNodeEntry,
+            PeerChannels peerChannels,
             TlsContext tls,
-            LocalData data,
+            LocalData localDataset,
             ReplicaAppliers appliers,
-            DataReplacement replacement,
+            DataReplacement dataReplacement,
             EpochPersistence epochPersistence,
-            SnapshotStarter snapshots,
+            SnapshotStarter snapshotStarter,
             Saver saver,
             Sessions sessions,
             KeyWaits keyWaits,
-            FailoverPause pause,
+            FailoverPause failoverPause,
             WriteBarrier writeBarrier,
             Supplier<ReplicationConfig> config,
             Path directory,
@@ -108,35 +109,36 @@ public final class ShardMember implements AutoCloseable {
             WatchingSentinels sentinels,
             BooleanSupplier hasSentinels) {
         this.identity = identity;
-        this.data = data;
+        this.localDataset = localDataset;
         this.config = config;
         this.sentinels = sentinels;
-        var state = data.servingState();
-        var self = Master.withIdAndAddress(identity.nodeId(), address.getHost(), address.getPeerPort());
-        standaloneRole = new StandaloneRole(identity, data, config, directory, disk);
+        var state = localDataset.servingState();
+        var selfAsMaster =
+                Master.withIdAndAddress(identity.nodeId(), ownNodeEntry.getHost(), ownNodeEntry.getPeerPort());
+        standaloneRole = new StandaloneRole(identity, localDataset, config, directory, disk);
         BooleanSupplier isMonitored = () -> standaloneRole.hasSentinels() || hasSentinels.getAsBoolean();
 
         // The replicas, and the clients that wait for them.
-        psyncReplicas = new PsyncReplicas(replicas, data, saver, config, random);
-        replicaWaits = new ReplicaWaits(replicas, psyncReplicas, data);
-        replyGates = new ReplyGates(data, identity, replicas, sentinels, isMonitored);
+        psyncReplicas = new PsyncReplicas(replicas, localDataset, saver, config, random);
+        replicaWaits = new ReplicaWaits(replicas, psyncReplicas, localDataset);
+        replyGates = new ReplyGates(localDataset, identity, replicas, sentinels, isMonitored);
         replicas.addAckListener(replyGates);
         replicas.addAckListener(replicaWaits);
 
         // The link to the master.
-        var lease = new Lease(data.monotonicClock());
-        var dataLoss = new DataLossPolicy(
-                data,
+        var lease = new Lease(localDataset.monotonicClock());
+        var dataLossPolicy = new DataLossPolicy(
+                localDataset,
                 saver,
                 config,
                 isMonitored,
                 () -> replyGates.strictConfig().isStrict());
         var redisMasters = new RedisMasters(
-                data,
+                localDataset,
                 appliers,
-                replacement,
+                dataReplacement,
                 identity,
-                address.getPort(),
+                ownNodeEntry.getPort(),
                 config,
                 tls,
                 disk,
@@ -144,18 +146,27 @@ public final class ShardMember implements AutoCloseable {
                 replicas,
                 standaloneRole::isMonitoredReplica,
                 this::replaceLink);
-        masterLinks = new MasterLinks(data, appliers, identity, self, peers, config, redisMasters, lease, dataLoss);
-        data.journal().file().addDurableListener(position -> masterLinks.onAofSynced());
+        masterLinks = new MasterLinks(
+                localDataset,
+                appliers,
+                identity,
+                selfAsMaster,
+                peerChannels,
+                config,
+                redisMasters,
+                lease,
+                dataLossPolicy);
+        localDataset.journal().file().addDurableListener(position -> masterLinks.onAofSynced());
 
         // The role.
-        var lostWritesCheck = new LostWritesCheck(data, identity, pause);
-        currentRole = new CurrentRole(masterState, masterLinks, standaloneRole, data);
-        servingChecks = new ServingChecks(currentRole, data, replicas, config, replyGates, dataLoss);
+        var lostWritesCheck = new LostWritesCheck(localDataset, identity, failoverPause);
+        currentRole = new CurrentRole(masterState, masterLinks, standaloneRole, localDataset);
+        servingChecks = new ServingChecks(currentRole, localDataset, replicas, config, replyGates, dataLossPolicy);
         var effects = new RoleEffects(
                 masterState,
                 identity,
-                self,
-                data,
+                selfAsMaster,
+                localDataset,
                 epochPersistence,
                 writeBarrier,
                 keyWaits,
@@ -163,7 +174,7 @@ public final class ShardMember implements AutoCloseable {
                 psyncReplicas,
                 replicaWaits,
                 replyGates,
-                pause,
+                failoverPause,
                 masterLinks,
                 servingChecks,
                 standaloneRole,
@@ -171,7 +182,8 @@ public final class ShardMember implements AutoCloseable {
                 sessions,
                 isMonitored);
         var agreement = replyGates.strictAgreement();
-        var role = new ShardRole(effects, masterState, identity, self, data.journal(), state, agreement, lease, random);
+        var role = new ShardRole(
+                effects, masterState, identity, selfAsMaster, localDataset.journal(), state, agreement, lease, random);
         var assignment = new ShardAssignment(role, effects);
         replicas.quorum()
                 .setVoterRule(
@@ -183,8 +195,8 @@ public final class ShardMember implements AutoCloseable {
                 assignment,
                 effects,
                 identity,
-                data,
-                replacement,
+                localDataset,
+                dataReplacement,
                 epochPersistence,
                 masterLinks,
                 standaloneRole,
@@ -192,11 +204,19 @@ public final class ShardMember implements AutoCloseable {
                 lostWritesCheck,
                 hasSentinels);
         replicaAdmission = new ReplicaAdmission(
-                role, roleChanges, currentRole, identity, self, data, snapshots, replicas, hasSentinels);
+                role,
+                roleChanges,
+                currentRole,
+                identity,
+                selfAsMaster,
+                localDataset,
+                snapshotStarter,
+                replicas,
+                hasSentinels);
         statusReporter = new StatusReporter(
                 identity,
-                address,
-                data,
+                ownNodeEntry,
+                localDataset,
                 config,
                 masterState,
                 currentRole,
@@ -205,53 +225,71 @@ public final class ShardMember implements AutoCloseable {
                 servingChecks,
                 lostWritesCheck,
                 replicaAdmission);
-        var handOver = new HandOver(data, writeBarrier, replicas, replyGates.strictGate(), pause);
+        var handOver = new HandOver(localDataset, writeBarrier, replicas, replyGates.strictGate(), failoverPause);
         failover = new Failover(
-                role, identity, self, data, replicas, masterLinks, replyGates.strictGate(), handOver, peers);
-        takeOver = new TakeOver(role, currentRole, data, hasSentinels);
+                role,
+                identity,
+                selfAsMaster,
+                localDataset,
+                replicas,
+                masterLinks,
+                replyGates.strictGate(),
+                handOver,
+                peerChannels);
+        takeOverHandler = new TakeOver(role, currentRole, localDataset, hasSentinels);
         sentinelRequests = new SentinelRequests(
-                role, roleChanges, identity, data, replyGates, lease, statusReporter, handOver, failover);
+                role, roleChanges, identity, localDataset, replyGates, lease, statusReporter, handOver, failover);
     }
 
-    private void replaceLink(MasterLink former, Master found) {
-        roleChanges.replaceLink(former, found);
+    private void replaceLink(MasterLink formerLink, Master discoveredMaster) {
+        roleChanges.replaceLink(formerLink, discoveredMaster);
     }
 
     /// Creates REPLICAOF, WAIT, PSYNC, CLUSTER RESET and the other commands of replication.
     ///
     /// @param onReplicaOf called with the master that REPLICAOF named
-    /// @param control null outside a cluster
+    /// @param controlLink null outside a cluster
     /// @param deleteLeftoverKeys see [ResetCommands]
     public List<Family> createCommands(
             Supplier<CommandTable> commands,
             Consumer<Optional<HostAndPort>> onReplicaOf,
-            @Nullable ControlLink control,
+            @Nullable ControlLink controlLink,
             Function<String, @Nullable String> deleteLeftoverKeys) {
         return List.of(
-                new SyncCommands(psyncReplicas, data, commands, masterState, currentRole::hasAllData),
-                new ResetCommands(roleChanges, masterState, data, control, deleteLeftoverKeys),
+                new SyncCommands(
+                        psyncReplicas, localDataset, commands, masterState, currentRole::isMasterOrConnectedReplica),
+                new ResetCommands(roleChanges, masterState, localDataset, controlLink, deleteLeftoverKeys),
                 new ReplicationCommands(
-                        currentRole, roleChanges, failover, data, replicas, replicaWaits, sentinels, onReplicaOf));
+                        currentRole,
+                        roleChanges,
+                        failover,
+                        localDataset,
+                        replicas,
+                        replicaWaits,
+                        sentinels,
+                        onReplicaOf));
     }
 
     /// Creates the gRPC services for sentinels and for replicas.
     ///
     /// @param applyClusterMap applies a cluster map that was part of a request; returns when it is in use
-    /// @param slots null outside a cluster
-    /// @param control null outside a cluster
+    /// @param slotOwnership null outside a cluster
+    /// @param controlLink null outside a cluster
     public List<BindableService> createGrpcServices(
-            Consumer<ClusterMap> applyClusterMap, @Nullable SlotOwnership slots, @Nullable ControlLink control) {
+            Consumer<ClusterMap> applyClusterMap,
+            @Nullable SlotOwnership slotOwnership,
+            @Nullable ControlLink controlLink) {
         return List.of(
                 new ShardService(
                         sentinelRequests,
-                        takeOver,
+                        takeOverHandler,
                         statusReporter,
-                        data.servingState(),
+                        localDataset.servingState(),
                         applyClusterMap,
                         sentinels,
-                        slots,
-                        control),
-                new ReplicationGrpcService(replicaAdmission, replicas, config, data.monotonicClock()));
+                        slotOwnership,
+                        controlLink),
+                new ReplicationGrpcService(replicaAdmission, replicas, config, localDataset.monotonicClock()));
     }
 
     /// Creates the section `# Replication` of INFO.
@@ -259,7 +297,7 @@ public final class ShardMember implements AutoCloseable {
         return new ReplicationSection(
                 currentRole,
                 identity,
-                data,
+                localDataset,
                 replicas,
                 failover,
                 servingChecks,
@@ -269,7 +307,7 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Creates the way on which published messages reach the clients of replicas outside a cluster.
-    public ReplicaBroadcast createReplicaBroadcast() {
+    public ReplicaBroadcast createPubSubRelayToReplicas() {
         return new ReplicaBroadcast(replicas, psyncReplicas);
     }
 
@@ -292,9 +330,9 @@ public final class ShardMember implements AutoCloseable {
     /// Called after CONFIG REWRITE, so that the next start does not take the new `replicaof` for an operator's change.
     /// Does not take the monitor of the role, because a change of the role may wait for the caller's transaction.
     ///
-    /// @param isOverridden whether `replicaof` was set outside the rewritten file
-    public void onConfigRewritten(boolean isOverridden) throws IOException {
-        standaloneRole.onConfigRewritten(isOverridden);
+    /// @param isReplicaOfSetOutsideFile whether `replicaof` was set outside the rewritten file
+    public void onConfigRewritten(boolean isReplicaOfSetOutsideFile) throws IOException {
+        standaloneRole.onConfigRewritten(isReplicaOfSetOutsideFile);
     }
 
     /// Sets whether this node acknowledges writes only while it has a write lease.
@@ -317,14 +355,14 @@ public final class ShardMember implements AutoCloseable {
 
     /// Called before clients can connect and ask for the role.
     public void prepareInitialRole() throws IOException {
-        if (!data.servingState().isClusterEnabled()) {
+        if (!localDataset.servingState().isClusterEnabled()) {
             standaloneRole.prepareInitialRole();
         }
     }
 
     /// Sets the first role: see [RoleChanges#setInitialRole].
-    public void start(@Nullable AofLoadResult loaded) throws IOException {
-        roleChanges.setInitialRole(loaded);
+    public void start(@Nullable AofLoadResult aofLoadResult) throws IOException {
+        roleChanges.setInitialRole(aofLoadResult);
     }
 
     /// Follows the master that the map names, if that is another node. The map alone never makes this node the
@@ -338,7 +376,7 @@ public final class ShardMember implements AutoCloseable {
         try {
             replyGates.leaseGate().releaseOrDropHeldReplies();
             psyncReplicas.tick(currentRole.upstreamChain() != null);
-            servingChecks.run();
+            servingChecks.runPeriodicCheck();
             roleChanges.tick();
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "Cannot update the replication state, trying again", e);
@@ -362,7 +400,8 @@ public final class ShardMember implements AutoCloseable {
     /// Whether clients get current data here, at most ten seconds old: on the master, and on a replica that is or
     /// was recently connected to it.
     public boolean hasRecentData() {
-        return currentRole.hasAllData() || (masterLinks.hasCompleteCopy() && servingChecks.wasRecentlyUpToDate());
+        return currentRole.isMasterOrConnectedReplica()
+                || (masterLinks.hasCompleteCopy() && servingChecks.wasRecentlyUpToDate());
     }
 
     /// Whether the journal up to a position would survive a crash of this node: see
@@ -381,8 +420,8 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Number of replicas that have all data and have answered recently.
-    public int replicasInSync() {
-        return servingChecks.replicasInSync();
+    public int inSyncReplicaCount() {
+        return servingChecks.inSyncReplicaCount();
     }
 
     /// The number that `min-replicas-to-write` asks for.
@@ -394,8 +433,8 @@ public final class ShardMember implements AutoCloseable {
         return replicas;
     }
 
-    public LocalData data() {
-        return data;
+    public LocalData localDataset() {
+        return localDataset;
     }
 
     StrictConfig strictConfig() {

@@ -48,7 +48,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     private static final Logger LOG = Logger.getLogger(ShardService.class.getName());
 
     private final SentinelRequests sentinelRequests;
-    private final TakeOver takeOver;
+    private final TakeOver takeOverHandler;
     private final StatusReporter statusReporter;
     private final ServingState servingState;
     private final Consumer<ClusterMap> applyClusterMap;
@@ -61,7 +61,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     /// @param controlLink null outside a cluster
     ShardService(
             SentinelRequests sentinelRequests,
-            TakeOver takeOver,
+            TakeOver takeOverHandler,
             StatusReporter statusReporter,
             ServingState servingState,
             Consumer<ClusterMap> applyClusterMap,
@@ -69,7 +69,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
             @Nullable SlotOwnership slotOwnership,
             @Nullable ControlLink controlLink) {
         this.sentinelRequests = sentinelRequests;
-        this.takeOver = takeOver;
+        this.takeOverHandler = takeOverHandler;
         this.statusReporter = statusReporter;
         this.servingState = servingState;
         this.applyClusterMap = applyClusterMap;
@@ -90,9 +90,9 @@ final class ShardService extends ShardGrpc.ShardImplBase {
         sendReply(reply, () -> {
             var status = statusReporter.detailedStatus();
             if (controlLink != null) {
-                var self = controlLink.ownNode();
-                status.setTlsPort(self.getTlsPort())
-                        .setBusPort(self.getBusPort())
+                var ownNodeEntry = controlLink.ownNode();
+                status.setTlsPort(ownNodeEntry.getTlsPort())
+                        .setBusPort(ownNodeEntry.getBusPort())
                         .setSentinelError(controlLink.authFailureReason());
             }
             if (request.getWithMap()) {
@@ -170,8 +170,8 @@ final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void lead(LeadRequest request, StreamObserver<LeadReply> reply) {
-        var withoutMap = request.toBuilder().clearMap().build();
-        if (ParsedSize.of(withoutMap) > ParsedSize.RETAINED_MESSAGE_BYTES_MAX) {
+        var requestWithoutMap = request.toBuilder().clearMap().build();
+        if (ParsedSize.of(requestWithoutMap) > ParsedSize.RETAINED_MESSAGE_BYTES_MAX) {
             sendReply(reply, LeadReply.newBuilder().setReason("the request is too large")::build);
             return;
         }
@@ -183,7 +183,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void takeOver(TakeOverRequest request, StreamObserver<LeadReply> reply) {
-        sendReply(reply, () -> takeOver.becomeMaster(request));
+        sendReply(reply, () -> takeOverHandler.becomeMaster(request));
     }
 
     @Override
@@ -230,19 +230,19 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     }
 
     /// A request without a shard id comes from `sentinel monitor`, which would compete with the node's cluster.
-    private <R> void sendReplyForShard(String shardId, StreamObserver<R> observer, Answer<R> answer) {
+    private <R> void sendReplyForShard(String shardId, StreamObserver<R> observer, Answer<R> replySupplier) {
         if (controlLink != null && shardId.isEmpty()) {
             observer.onError(Status.FAILED_PRECONDITION
                     .withDescription("this node is in cluster mode")
                     .asRuntimeException());
         } else {
-            sendReply(observer, answer);
+            sendReply(observer, replySupplier);
         }
     }
 
-    private static <R> void sendReply(StreamObserver<R> observer, Answer<R> answer) {
+    private static <R> void sendReply(StreamObserver<R> observer, Answer<R> replySupplier) {
         try {
-            var reply = answer.get();
+            var reply = replySupplier.get();
             observer.onNext(reply);
             observer.onCompleted();
         } catch (IOException | RuntimeException e) {

@@ -16,19 +16,23 @@ public final class ShutdownCatchUp {
     private static final Logger LOG = Logger.getLogger(ShutdownCatchUp.class.getName());
     private static final long POLL_INTERVAL_MS = 10;
 
-    private final ShardMember member;
-    private final Pauses pauses;
+    private final ShardMember shardMember;
+    private final Pauses commandPauses;
     private final WriteBarrier writeBarrier;
-    private final IntSupplier timeoutSeconds;
+    private final IntSupplier shutdownTimeoutSeconds;
     private boolean isWaitingForReplicas;
     private boolean isAborted;
 
-    /// @param timeoutSeconds `shutdown-timeout`; 0 to not wait
-    public ShutdownCatchUp(ShardMember member, Pauses pauses, WriteBarrier writeBarrier, IntSupplier timeoutSeconds) {
-        this.member = member;
-        this.pauses = pauses;
+    /// @param shutdownTimeoutSeconds `shutdown-timeout`; 0 to not wait
+    public ShutdownCatchUp(
+            ShardMember shardMember,
+            Pauses commandPauses,
+            WriteBarrier writeBarrier,
+            IntSupplier shutdownTimeoutSeconds) {
+        this.shardMember = shardMember;
+        this.commandPauses = commandPauses;
         this.writeBarrier = writeBarrier;
-        this.timeoutSeconds = timeoutSeconds;
+        this.shutdownTimeoutSeconds = shutdownTimeoutSeconds;
     }
 
     /// Pauses writes, and waits until every replica has received all of them or `shutdown-timeout` is over.
@@ -36,20 +40,23 @@ public final class ShutdownCatchUp {
     /// @return false if the wait was aborted; then writes continue
     public synchronized boolean awaitReplicas() throws InterruptedException {
         isAborted = false;
-        if (timeoutSeconds.getAsInt() == 0 || !isAnyReplicaLagging()) {
+        if (shutdownTimeoutSeconds.getAsInt() == 0 || !isAnyReplicaLagging()) {
             return true;
         }
-        long deadlineNs = member.data().monotonicClock().nowNs() + TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt());
-        var paused = pauseWrites()
-                .thenRun(() -> member.replicas()
+        long deadlineNs = shardMember.localDataset().monotonicClock().nowNs()
+                + TimeUnit.SECONDS.toNanos(shutdownTimeoutSeconds.getAsInt());
+        var writesPaused = pauseWrites()
+                .thenRun(() -> shardMember
+                        .replicas()
                         .quorum()
-                        .requestImmediateAcks(member.data().monotonicClock().nowNs()));
+                        .requestImmediateAcks(
+                                shardMember.localDataset().monotonicClock().nowNs()));
         LOG.log(Level.INFO, "Waiting for replicas before shutting down.");
         isWaitingForReplicas = true;
         try {
             while (!isAborted
-                    && (!paused.isDone() || isAnyReplicaLagging())
-                    && member.data().monotonicClock().nowNs() - deadlineNs < 0) {
+                    && (!writesPaused.isDone() || isAnyReplicaLagging())
+                    && shardMember.localDataset().monotonicClock().nowNs() - deadlineNs < 0) {
                 wait(POLL_INTERVAL_MS);
             }
         } finally {
@@ -68,17 +75,17 @@ public final class ShutdownCatchUp {
     ///
     /// @return whether it was in progress
     public synchronized boolean abort() {
-        boolean ends = isWaitingForReplicas;
-        isAborted |= ends;
+        boolean wasWaiting = isWaitingForReplicas;
+        isAborted |= wasWaiting;
         notifyAll();
-        return ends;
+        return wasWaiting;
     }
 
     /// Pauses writes.
     ///
     /// @return completes when no write is in progress; never, if a script does not end
     public CompletableFuture<Void> pauseWrites() {
-        pauses.beginPause(ServingState.SHUTTING_DOWN);
+        commandPauses.beginPause(ServingState.SHUTTING_DOWN);
         return CompletableFuture.runAsync(
                 writeBarrier::awaitRunningWrites,
                 Thread.ofPlatform().name("pausing").daemon()::start);
@@ -86,31 +93,31 @@ public final class ShutdownCatchUp {
 
     /// Lets writes continue, because the process does not end after all.
     public void resumeWrites() {
-        pauses.endPause(ServingState.SHUTTING_DOWN);
+        commandPauses.endPause(ServingState.SHUTTING_DOWN);
     }
 
     private boolean isAnyReplicaLagging() {
-        long end = member.data().journal().end();
-        return member.isMaster()
-                && member.replicas().all().stream()
-                        .anyMatch(replica -> replica.isOnline() && replica.receivedPosition() < end);
+        long journalEnd = shardMember.localDataset().journal().end();
+        return shardMember.isMaster()
+                && shardMember.replicas().all().stream()
+                        .anyMatch(replica -> replica.isOnline() && replica.receivedPosition() < journalEnd);
     }
 
     private void logLag() {
-        long end = member.data().journal().end();
-        int inSync = 0;
-        var replicas = member.replicas().all();
+        long journalEnd = shardMember.localDataset().journal().end();
+        int inSyncCount = 0;
+        var replicas = shardMember.replicas().all();
         for (var replica : replicas) {
-            if (replica.receivedPosition() >= end) {
-                inSync++;
+            if (replica.receivedPosition() >= journalEnd) {
+                inSyncCount++;
                 continue;
             }
             LOG.log(Level.WARNING, "Lagging replica {0} reported offset {1} behind master.", new Object[] {
-                replica.host() + ":" + replica.port(), Long.toString(end - replica.receivedPosition())
+                replica.host() + ":" + replica.port(), Long.toString(journalEnd - replica.receivedPosition())
             });
         }
         LOG.log(Level.INFO, "{0} of {1} replicas are in sync when shutting down.", new Object[] {
-            Integer.toString(inSync), Integer.toString(replicas.size())
+            Integer.toString(inSyncCount), Integer.toString(replicas.size())
         });
     }
 }

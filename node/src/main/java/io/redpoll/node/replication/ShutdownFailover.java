@@ -29,10 +29,10 @@ public final class ShutdownFailover {
     /// How long after an election the replicas may need to connect.
     private static final long REPLICA_CONNECT_GRACE_NS = TimeUnit.SECONDS.toNanos(2);
 
-    private final ShardMember member;
+    private final ShardMember shardMember;
     private final @Nullable ControlLink controlLink;
     private final WatchingSentinels sentinels;
-    private final IntSupplier timeoutSeconds;
+    private final IntSupplier shutdownTimeoutSeconds;
     private boolean isRunning;
     private boolean isAborted;
 
@@ -46,43 +46,44 @@ public final class ShutdownFailover {
     }
 
     /// @param controlLink null without a cluster
-    /// @param timeoutSeconds `shutdown-timeout`; 0 for a single attempt
+    /// @param shutdownTimeoutSeconds `shutdown-timeout`; 0 for a single attempt
     public ShutdownFailover(
-            ShardMember member,
+            ShardMember shardMember,
             @Nullable ControlLink controlLink,
             WatchingSentinels sentinels,
-            IntSupplier timeoutSeconds) {
-        this.member = member;
+            IntSupplier shutdownTimeoutSeconds) {
+        this.shardMember = shardMember;
         this.controlLink = controlLink;
         this.sentinels = sentinels;
-        this.timeoutSeconds = timeoutSeconds;
+        this.shutdownTimeoutSeconds = shutdownTimeoutSeconds;
     }
 
     /// Blocks until there is a result.
     ///
     /// @param isSingleAttempt whether to give up after the first refusal
     public Outcome run(boolean isSingleAttempt) throws InterruptedException {
-        if (!member.isMaster()) {
+        if (!shardMember.isMaster()) {
             return Outcome.NOT_DONE;
         }
-        long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(isSingleAttempt ? 0 : timeoutSeconds.getAsInt());
+        long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(isSingleAttempt ? 0 : shutdownTimeoutSeconds.getAsInt());
         markRunning();
         if (!awaitFirstReplica(deadlineNs) || !hasReplicas()) {
             return finishWithOutcome(false);
         }
         var lastWarning = "";
-        boolean isDone;
+        boolean isHandedOver;
         do {
-            var reply = requestHandOver(member, controlLink, sentinels);
-            isDone = reply.getDone();
-            if (isDone) {
+            var reply = requestHandOver(shardMember, controlLink, sentinels);
+            isHandedOver = reply.getDone();
+            if (isHandedOver) {
                 LOG.log(Level.INFO, "Failover before shutdown is complete: the new master is {0}", reply.getMaster());
             } else if (!lastWarning.equals(reply.getReason())) {
                 lastWarning = reply.getReason();
                 LOG.log(Level.WARNING, "Failover before shutdown failed: {0}", lastWarning);
             }
-        } while (!isDone && awaitReplicaCatchUp(member.data().journal().end(), deadlineNs));
-        return finishWithOutcome(isDone);
+        } while (!isHandedOver
+                && awaitReplicaCatchUp(shardMember.localDataset().journal().end(), deadlineNs));
+        return finishWithOutcome(isHandedOver);
     }
 
     private synchronized void markRunning() {
@@ -90,13 +91,13 @@ public final class ShutdownFailover {
         isAborted = false;
     }
 
-    private synchronized Outcome finishWithOutcome(boolean isDone) {
+    private synchronized Outcome finishWithOutcome(boolean isHandedOver) {
         isRunning = false;
         if (isAborted) {
             LOG.log(Level.WARNING, "Shutdown manually aborted.");
             return Outcome.ABORTED;
         }
-        return isDone ? Outcome.DONE : Outcome.NOT_DONE;
+        return isHandedOver ? Outcome.DONE : Outcome.NOT_DONE;
     }
 
     /// Makes [#run(boolean)] return soon.
@@ -123,31 +124,32 @@ public final class ShutdownFailover {
 
     private boolean isReplicaExpected(long deadlineNs) {
         return nowNs() - deadlineNs < 0
-                && member.sentinelRequests().wasElectedWithin(REPLICA_CONNECT_GRACE_NS)
-                && !member.replicas().isAnyGrpcReplicaOnline()
+                && shardMember.sentinelRequests().wasElectedWithin(REPLICA_CONNECT_GRACE_NS)
+                && !shardMember.replicas().isAnyGrpcReplicaOnline()
                 && (controlLink == null ? !sentinels.isEmpty() : hasReplicas());
     }
 
     private boolean hasReplicas() {
         if (controlLink == null) {
-            return member.replicas().isAnyGrpcReplicaOnline() && !sentinels.isEmpty();
+            return shardMember.replicas().isAnyGrpcReplicaOnline() && !sentinels.isEmpty();
         }
-        var slots = member.data().servingState().slotMap();
-        var shard = slots.shardOfNode(slots.ownNodeId());
+        var slotMap = shardMember.localDataset().servingState().slotMap();
+        var shard = slotMap.shardOfNode(slotMap.ownNodeId());
         return shard != null && shard.getReplicasCount() > 0;
     }
 
     /// Asks the sentinels once to replace this master.
-    static HandOverReply requestHandOver(ShardMember member, @Nullable ControlLink control, WatchingSentinels sentinels)
+    static HandOverReply requestHandOver(
+            ShardMember shardMember, @Nullable ControlLink controlLink, WatchingSentinels sentinels)
             throws InterruptedException {
         var request = HandOverRequest.newBuilder()
-                .setNodeId(member.data().servingState().slotMap().ownNodeId())
+                .setNodeId(shardMember.localDataset().servingState().slotMap().ownNodeId())
                 .setGoal(HandOverGoal.TO_GO)
                 .build();
         try {
-            return control == null
+            return controlLink == null
                     ? sentinels.requestHandOver(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    : control.handOverShard(request).get(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                    : controlLink.handOverShard(request).get(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             return HandOverReply.newBuilder().setReason(ErrorText.of(e)).build();
         } catch (TimeoutException e) {
@@ -163,10 +165,10 @@ public final class ShutdownFailover {
     private synchronized boolean awaitReplicaCatchUp(long position, long deadlineNs) throws InterruptedException {
         while (!isAborted
                 && nowNs() - deadlineNs < 0
-                && member.isMaster()
-                && member.replicas().isAnyGrpcReplicaOnline()) {
+                && shardMember.isMaster()
+                && shardMember.replicas().isAnyGrpcReplicaOnline()) {
             wait(RETRY_DELAY_MS);
-            if (member.replicas().hasAnyGrpcReplicaReceived(position)) {
+            if (shardMember.replicas().hasAnyGrpcReplicaReceived(position)) {
                 return !isAborted;
             }
         }
@@ -174,6 +176,6 @@ public final class ShutdownFailover {
     }
 
     private long nowNs() {
-        return member.data().monotonicClock().nowNs();
+        return shardMember.localDataset().monotonicClock().nowNs();
     }
 }

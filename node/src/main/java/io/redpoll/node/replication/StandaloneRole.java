@@ -25,7 +25,7 @@ final class StandaloneRole {
     private static final Logger LOG = Logger.getLogger(StandaloneRole.class.getName());
 
     private final NodeIdentity identity;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Supplier<ReplicationConfig> config;
     private final Path directory;
     private final Disk disk;
@@ -34,7 +34,7 @@ final class StandaloneRole {
     private String configuredReplicaOf = "";
 
     /// `replicaof` as CONFIG REWRITE has last written it; before that, as it was at the start.
-    private String rewrittenReplicaOf = "";
+    private String replicaOfInRewrittenConfig = "";
 
     private volatile @Nullable LastRole savedRole;
     private volatile @Nullable Master expectedMaster;
@@ -42,9 +42,13 @@ final class StandaloneRole {
     private Runnable roleSavedListener = () -> {};
 
     StandaloneRole(
-            NodeIdentity identity, LocalData data, Supplier<ReplicationConfig> config, Path directory, Disk disk) {
+            NodeIdentity identity,
+            LocalData localDataset,
+            Supplier<ReplicationConfig> config,
+            Path directory,
+            Disk disk) {
         this.identity = identity;
-        this.data = data;
+        this.localDataset = localDataset;
         this.config = config;
         this.directory = directory;
         this.disk = disk;
@@ -70,25 +74,26 @@ final class StandaloneRole {
 
     /// Becomes a replica or the master as before the restart, or as the configuration says.
     ///
-    /// @param loaded what was found on disk; null without an append-only file
-    void restoreRole(ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult loaded, StrictConfig strict)
+    /// @param aofLoadResult what was found on disk; null without an append-only file
+    void restoreRole(
+            ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult aofLoadResult, StrictConfig strictConfig)
             throws IOException {
-        LastRole last;
+        LastRole lastRole;
         Master master;
         synchronized (this) {
-            last = LastRole.read(directory, disk);
-            this.savedRole = last;
+            lastRole = LastRole.read(directory, disk);
+            this.savedRole = lastRole;
             configuredReplicaOf = replicaOfSetting();
-            rewrittenReplicaOf = configuredReplicaOf;
-            master = initialMaster(last, configuredReplicaOf);
+            replicaOfInRewrittenConfig = configuredReplicaOf;
+            master = initialMaster(lastRole, configuredReplicaOf);
         }
-        role.restoreMasterEpoch(last == null ? 0 : last.masterEpoch());
+        role.restoreMasterEpoch(lastRole == null ? 0 : lastRole.lastEpochAsMaster());
         if (master != null) {
             role.follow(master);
-        } else if (last != null && last.followedMaster() != null) {
+        } else if (lastRole != null && lastRole.followedMaster() != null) {
             role.becomeMaster(role.nextEpoch(), role.newCoordinatorNameForSelf());
         } else {
-            startAsMaster(role, effects, loaded, strict);
+            startAsMaster(role, effects, aofLoadResult, strictConfig);
         }
         isStartingAsMaster = false;
     }
@@ -102,11 +107,11 @@ final class StandaloneRole {
 
     /// The master to follow: the remembered master, or the configured one if `replicaof` has changed since; null
     /// if this node must become the master.
-    private @Nullable Master initialMaster(@Nullable LastRole last, String configured) {
-        if (last != null
-                && (last.configuredReplicaOf().equals(configured)
-                        || last.rewrittenReplicaOf().equals(configured))) {
-            return last.followedMaster();
+    private @Nullable Master initialMaster(@Nullable LastRole lastRole, String configuredReplicaOf) {
+        if (lastRole != null
+                && (lastRole.configuredReplicaOf().equals(configuredReplicaOf)
+                        || lastRole.rewrittenReplicaOf().equals(configuredReplicaOf))) {
+            return lastRole.followedMaster();
         }
         return config.get()
                 .masterAddress()
@@ -115,7 +120,7 @@ final class StandaloneRole {
     }
 
     private void startAsMaster(
-            ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult loaded, StrictConfig strict)
+            ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult aofLoadResult, StrictConfig strictConfig)
             throws IOException {
         long epoch = Math.max(1, role.masterEpoch());
         if (identity.promisedEpoch() > epoch) {
@@ -127,15 +132,15 @@ final class StandaloneRole {
                     new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.masterEpoch())});
             return;
         }
-        boolean isOld = aofEndsInAnotherEpoch(role.masterEpoch(), loaded)
-                || (loaded != null && loaded.mayLackRecentWrites())
-                || (hasSentinels() && wasAofCreatedFromRdb(loaded));
-        if (isOld) {
+        boolean mayDataBeOutdated = aofEndsInAnotherEpoch(role.masterEpoch(), aofLoadResult)
+                || (aofLoadResult != null && aofLoadResult.mayLackRecentWrites())
+                || (hasSentinels() && wasAofCreatedFromRdb(aofLoadResult));
+        if (mayDataBeOutdated) {
             effects.setHasCompleteCopy(false);
         }
-        if (needsElection(loaded, isOld, strict)) {
+        if (needsElection(aofLoadResult, mayDataBeOutdated, strictConfig)) {
             LOG.log(
-                    isOld ? Level.WARNING : Level.INFO,
+                    mayDataBeOutdated ? Level.WARNING : Level.INFO,
                     "This node was the master in epoch {0} until it was restarted, and other nodes may have newer data: it serves no"
                             + " writes until the sentinels have elected a master. If there are no sentinels, send"
                             + " REPLICAOF NO ONE to the node with the newest data",
@@ -143,18 +148,20 @@ final class StandaloneRole {
             effects.holdCommands();
             return;
         }
-        if (loaded != null && loaded.wasExternallyEdited()) {
-            epoch = Math.max(epoch, loaded.lastEpoch() + 1);
+        if (aofLoadResult != null && aofLoadResult.wasExternallyEdited()) {
+            epoch = Math.max(epoch, aofLoadResult.lastEpoch() + 1);
         }
         var coordinator = role.newCoordinatorNameForSelf();
         // A file with a later epoch is a copy from another node, as after a restore into an empty directory.
-        boolean isFromSnapshot = loaded == null
-                ? hasSentinels() || !data.journal().epochHistory().epochStarts().isEmpty()
-                : data.journal().epochHistory().epoch() > epoch;
-        epoch = Math.max(epoch, data.journal().epochHistory().epoch());
-        boolean isMemoryLost = strict.usesMemoryDurability() && (loaded == null || !loaded.wasExternallyEdited());
-        if (isFromSnapshot || isOld || isMemoryLost) {
-            coordinator += EpochTables.FROM_SNAPSHOT_SUFFIX;
+        boolean isFromSnapshot = aofLoadResult == null
+                ? hasSentinels()
+                        || !localDataset.journal().epochHistory().epochStarts().isEmpty()
+                : localDataset.journal().epochHistory().epoch() > epoch;
+        epoch = Math.max(epoch, localDataset.journal().epochHistory().epoch());
+        boolean mayHaveLostInMemoryWrites =
+                strictConfig.usesMemoryDurability() && (aofLoadResult == null || !aofLoadResult.wasExternallyEdited());
+        if (isFromSnapshot || mayDataBeOutdated || mayHaveLostInMemoryWrites) {
+            coordinator += EpochTables.RDB_COORDINATOR_SUFFIX;
         }
         role.becomeMaster(epoch, coordinator);
     }
@@ -163,79 +170,88 @@ final class StandaloneRole {
     /// is disconnected now may have received writes that are not on the disk here. Only a new epoch takes
     /// precedence over those writes in the next failover. Without sentinels, a node without any file starts as an
     /// empty master, as in Redis.
-    private boolean needsElection(@Nullable AofLoadResult loaded, boolean isOld, StrictConfig strict) {
+    private boolean needsElection(
+            @Nullable AofLoadResult aofLoadResult, boolean mayDataBeOutdated, StrictConfig strictConfig) {
         if (hasSentinels()) {
-            return isOld || strict.isStrict();
+            return mayDataBeOutdated || strictConfig.isStrict();
         }
-        return isOld && loaded != null && loaded.hasFiles() && !identity.isLastEpochSelfPromoted();
+        return mayDataBeOutdated
+                && aofLoadResult != null
+                && aofLoadResult.hasFiles()
+                && !identity.isLastEpochSelfPromoted();
     }
 
     /// Whether the append-only file does not end in the epoch in which this node was the master: the node was
     /// killed between a full resynchronization and the end of the first rewrite, so that the file has the data
     /// from before. Its epoch is higher if REPLICAOF has named a master with a lower one.
-    private static boolean aofEndsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult loaded) {
-        return loaded != null && !loaded.wasExternallyEdited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
+    private static boolean aofEndsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult aofLoadResult) {
+        return aofLoadResult != null
+                && !aofLoadResult.wasExternallyEdited()
+                && masterEpoch > 0
+                && aofLoadResult.lastEpoch() != masterEpoch;
     }
 
     /// Whether the append-only file has no epoch, because it was made from an RDB file of unknown age.
-    private static boolean wasAofCreatedFromRdb(@Nullable AofLoadResult loaded) {
-        return loaded != null && loaded.wasExternallyEdited() && loaded.lastEpoch() == 0;
+    private static boolean wasAofCreatedFromRdb(@Nullable AofLoadResult aofLoadResult) {
+        return aofLoadResult != null && aofLoadResult.wasExternallyEdited() && aofLoadResult.lastEpoch() == 0;
     }
 
     /// Whether sentinels have watched this node, even if they do not reach it now. Any thread may ask.
     boolean hasSentinels() {
-        var saved = savedRole;
-        return saved != null && saved.hasSentinels();
+        var lastSavedRole = savedRole;
+        return lastSavedRole != null && lastSavedRole.hasSentinels();
     }
 
     /// Whether sentinels watch this node, and another node of its shard has written its last epoch. Any thread may ask.
     boolean isMonitoredReplica() {
-        var saved = savedRole;
-        return saved != null
-                && saved.hasSentinels()
-                && saved.masterEpoch() != data.journal().epochHistory().epoch()
+        var lastSavedRole = savedRole;
+        return lastSavedRole != null
+                && lastSavedRole.hasSentinels()
+                && lastSavedRole.lastEpochAsMaster()
+                        != localDataset.journal().epochHistory().epoch()
                 && !identity.isLastEpochSelfPromoted();
     }
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
-    synchronized void saveRole(long masterEpoch, @Nullable Master following) throws IOException {
-        saveIfChanged(new LastRole(masterEpoch, following, configuredReplicaOf, rewrittenReplicaOf, hasSentinels()));
-        expectedMaster = following;
-        if (!data.servingState().isClusterEnabled()) {
+    synchronized void saveRole(long masterEpoch, @Nullable Master followedMaster) throws IOException {
+        saveIfChanged(new LastRole(
+                masterEpoch, followedMaster, configuredReplicaOf, replicaOfInRewrittenConfig, hasSentinels()));
+        expectedMaster = followedMaster;
+        if (!localDataset.servingState().isClusterEnabled()) {
             roleSavedListener.run();
         }
     }
 
     /// Remembers whether sentinels watch this node.
     synchronized void saveHasSentinels(boolean isMonitored) throws IOException {
-        var saved = savedRole;
-        if (saved != null && saved.hasSentinels() != isMonitored) {
+        var lastSavedRole = savedRole;
+        if (lastSavedRole != null && lastSavedRole.hasSentinels() != isMonitored) {
             saveIfChanged(new LastRole(
-                    saved.masterEpoch(),
-                    saved.followedMaster(),
-                    saved.configuredReplicaOf(),
-                    saved.rewrittenReplicaOf(),
+                    lastSavedRole.lastEpochAsMaster(),
+                    lastSavedRole.followedMaster(),
+                    lastSavedRole.configuredReplicaOf(),
+                    lastSavedRole.rewrittenReplicaOf(),
                     isMonitored));
         }
     }
 
     /// Remembers the value that CONFIG REWRITE has just written. Any thread may call this.
     ///
-    /// @param isOverridden whether the next start may still get the value that this one had
-    synchronized void onConfigRewritten(boolean isOverridden) throws IOException {
-        rewrittenReplicaOf = replicaOfSetting();
+    /// @param isReplicaOfSetOutsideFile whether the next start may still get the value that this one had
+    synchronized void onConfigRewritten(boolean isReplicaOfSetOutsideFile) throws IOException {
+        replicaOfInRewrittenConfig = replicaOfSetting();
         // A tool may restore the former file, which must not undo a decision of the sentinels.
-        if (!isOverridden && !hasSentinels()) {
-            configuredReplicaOf = rewrittenReplicaOf;
+        if (!isReplicaOfSetOutsideFile && !hasSentinels()) {
+            configuredReplicaOf = replicaOfInRewrittenConfig;
         }
-        var saved = savedRole;
-        if (saved != null) {
+        var lastSavedRole = savedRole;
+        if (lastSavedRole != null) {
             saveIfChanged(new LastRole(
-                    saved.masterEpoch(),
-                    saved.followedMaster(),
+                    lastSavedRole.lastEpochAsMaster(),
+                    lastSavedRole.followedMaster(),
                     configuredReplicaOf,
-                    rewrittenReplicaOf,
-                    saved.hasSentinels()));
+                    replicaOfInRewrittenConfig,
+                    lastSavedRole.hasSentinels()));
         }
     }
 
@@ -250,10 +266,10 @@ final class StandaloneRole {
                 .map(master -> new HostAndPort(master.host(), master.port()));
     }
 
-    private void saveIfChanged(LastRole next) throws IOException {
-        if (!data.servingState().isClusterEnabled() && !next.equals(savedRole)) {
-            next.save(directory, disk);
-            savedRole = next;
+    private void saveIfChanged(LastRole newRole) throws IOException {
+        if (!localDataset.servingState().isClusterEnabled() && !newRole.equals(savedRole)) {
+            newRole.save(directory, disk);
+            savedRole = newRole;
         }
     }
 }

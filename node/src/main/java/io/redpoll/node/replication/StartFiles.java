@@ -13,54 +13,62 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param areComplete whether they have all writes that this node had on disk, so that it has caught up
 /// @param endOfIncompleteFiles how far files reach that are not complete; null if that is unknown
-/// @param journalEnd the end of the journal after the load
-/// @param journalGeneration the generation of the journal at that time, which changes whenever the data is replaced
+/// @param journalEndAtStart the end of the journal after the load
+/// @param journalGenerationAtStart the generation of the journal at that time, which changes whenever the data is
+///     replaced
 /// @param shardId the node's shard at that time
 record StartFiles(
         boolean areComplete,
         @Nullable Position endOfIncompleteFiles,
-        Position journalEnd,
-        long journalGeneration,
+        Position journalEndAtStart,
+        long journalGenerationAtStart,
         String shardId) {
     static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance(), 0, "");
 
-    /// @param loaded null without an append-only file
-    static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
-        boolean isIntact = loaded != null
-                && !data.recovery().missingWrites().hasSkippedWritesInLoad()
-                && EpochTables.hasLoadedCompleteShard(loaded, identity.shardId());
-        boolean areComplete =
-                loaded != null && isIntact && !loaded.mayLackRecentWrites() && !strict.usesMemoryDurability();
-        Position end;
-        if (loaded == null || (loaded.wasExternallyEdited() && loaded.lastEpoch() == 0)) {
-            end = endOfRdbFile(data, identity);
-        } else if (loaded.wasExternallyEdited()) {
-            end = endOfEditedAof(loaded, identity, strict);
+    /// @param aofLoadResult null without an append-only file
+    static StartFiles of(
+            @Nullable AofLoadResult aofLoadResult,
+            LocalData localDataset,
+            NodeIdentity identity,
+            StrictConfig strictConfig) {
+        boolean isIntact = aofLoadResult != null
+                && !localDataset.recovery().missingWrites().hasSkippedWritesInLoad()
+                && EpochTables.hasLoadedCompleteShard(aofLoadResult, identity.shardId());
+        boolean areComplete = aofLoadResult != null
+                && isIntact
+                && !aofLoadResult.mayLackRecentWrites()
+                && !strictConfig.usesMemoryDurability();
+        Position endOfIncompleteFiles;
+        if (aofLoadResult == null || (aofLoadResult.wasExternallyEdited() && aofLoadResult.lastEpoch() == 0)) {
+            endOfIncompleteFiles = endOfRdbFile(localDataset, identity);
+        } else if (aofLoadResult.wasExternallyEdited()) {
+            endOfIncompleteFiles = endOfEditedAof(aofLoadResult, identity, strictConfig);
         } else {
-            end = isIntact && !areComplete ? data.endOfWrites() : null;
+            endOfIncompleteFiles = isIntact && !areComplete ? localDataset.endOfWrites() : null;
         }
         return new StartFiles(
                 areComplete,
-                end,
-                data.journalPosition(),
-                data.journal().file().journalResetCount(),
+                endOfIncompleteFiles,
+                localDataset.journalPosition(),
+                localDataset.journal().file().journalResetCount(),
                 identity.shardId());
     }
 
-    private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
-        var saved = data.recovery().loadedRdbPosition();
-        return saved != null
-                        && EpochTables.foreignShardOfLastEpoch(saved.epochs(), identity.shardId())
+    private static @Nullable Position endOfRdbFile(LocalData localDataset, NodeIdentity identity) {
+        var savedPosition = localDataset.recovery().loadedRdbPosition();
+        return savedPosition != null
+                        && EpochTables.foreignShardOfLastEpoch(savedPosition.epochs(), identity.shardId())
                                 .isEmpty()
-                ? EpochTables.endOfWrites(saved.epochs(), saved.journalOffset())
+                ? EpochTables.endOfWrites(savedPosition.epochs(), savedPosition.journalOffset())
                 : null;
     }
 
     /// In strict mode, an edit may have removed an acknowledged write that the replicas still have. An epoch that this
     /// node has never promised is from the files of another one.
-    private static @Nullable Position endOfEditedAof(AofLoadResult loaded, NodeIdentity identity, StrictConfig strict) {
-        return !strict.isStrict() && loaded.lastEpoch() <= identity.promisedEpoch()
-                ? position(loaded.lastEpoch(), loaded.endPosition())
+    private static @Nullable Position endOfEditedAof(
+            AofLoadResult aofLoadResult, NodeIdentity identity, StrictConfig strictConfig) {
+        return !strictConfig.isStrict() && aofLoadResult.lastEpoch() <= identity.promisedEpoch()
+                ? position(aofLoadResult.lastEpoch(), aofLoadResult.endPosition())
                 : null;
     }
 
@@ -69,11 +77,11 @@ record StartFiles(
     }
 
     /// [#endOfIncompleteFiles()], as long as the node has the data of these files and is in the same shard.
-    Optional<Position> filesEndIfDataUnchanged(LocalData data, NodeIdentity identity) {
-        boolean isUnchanged = data.journalPosition().equals(journalEnd)
-                && data.journal().file().journalResetCount() == journalGeneration
+    Optional<Position> filesEndIfDataUnchanged(LocalData localDataset, NodeIdentity identity) {
+        boolean isUnchanged = localDataset.journalPosition().equals(journalEndAtStart)
+                && localDataset.journal().file().journalResetCount() == journalGenerationAtStart
                 && identity.shardId().equals(shardId)
-                && !data.recovery().missingWrites().hasAny();
+                && !localDataset.recovery().missingWrites().hasAny();
         return isUnchanged ? Optional.ofNullable(endOfIncompleteFiles) : Optional.empty();
     }
 }

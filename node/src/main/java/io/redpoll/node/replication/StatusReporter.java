@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 final class StatusReporter {
     private final NodeIdentity identity;
     private final NodeEntry ownAddress;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Supplier<ReplicationConfig> config;
     private final MasterState masterState;
     private final CurrentRole currentRole;
@@ -23,12 +23,12 @@ final class StatusReporter {
     private final ReplyGates replyGates;
     private final ServingChecks servingChecks;
     private final LostWritesCheck lostWritesCheck;
-    private final ReplicaAdmission admission;
+    private final ReplicaAdmission replicaAdmission;
 
     StatusReporter(
             NodeIdentity identity,
             NodeEntry ownAddress,
-            LocalData data,
+            LocalData localDataset,
             Supplier<ReplicationConfig> config,
             MasterState masterState,
             CurrentRole currentRole,
@@ -36,10 +36,10 @@ final class StatusReporter {
             ReplyGates replyGates,
             ServingChecks servingChecks,
             LostWritesCheck lostWritesCheck,
-            ReplicaAdmission admission) {
+            ReplicaAdmission replicaAdmission) {
         this.identity = identity;
         this.ownAddress = ownAddress;
-        this.data = data;
+        this.localDataset = localDataset;
         this.config = config;
         this.masterState = masterState;
         this.currentRole = currentRole;
@@ -47,19 +47,19 @@ final class StatusReporter {
         this.replyGates = replyGates;
         this.servingChecks = servingChecks;
         this.lostWritesCheck = lostWritesCheck;
-        this.admission = admission;
+        this.replicaAdmission = replicaAdmission;
     }
 
     /// The status with the number of keys and other details, for the call `Status`.
     StatusReply.Builder detailedStatus() {
         var status = basicStatus()
-                .setKeys(data.keyCount())
-                .setUndoneBytes(data.recovery().reloader().rolledBackBytes())
-                .setUndoneFile(data.recovery().reloader().rolledBackWritesFile())
-                .setCutOff(data.servingState().hasRestriction(ServingState.LEASE_EXPIRED))
-                .setLinkError(currentRole.linkError());
+                .setKeys(localDataset.keyCount())
+                .setUndoneBytes(localDataset.recovery().reloader().rolledBackBytes())
+                .setUndoneFile(localDataset.recovery().reloader().rolledBackWritesFile())
+                .setCutOff(localDataset.servingState().hasRestriction(ServingState.LEASE_EXPIRED))
+                .setLinkError(currentRole.masterLinkError());
         if (currentRole.awaitsElection()) {
-            status.addAllRefusedReplicas(admission.refusedReplicas()).setLinkDownMs(servingChecks.linkDownMs());
+            status.addAllRefusedReplicas(replicaAdmission.refusedReplicas()).setLinkDownMs(servingChecks.linkDownMs());
         }
         return status;
     }
@@ -83,8 +83,8 @@ final class StatusReporter {
                 .setShardId(identity.shardId())
                 .setRole(isMaster ? Role.MASTER : Role.REPLICA)
                 .setPromisedEpoch(identity.promisedEpoch())
-                .setPosition(data.journalPosition())
-                .setDurableOffset(data.journal().file().durable())
+                .setPosition(localDataset.journalPosition())
+                .setDurableOffset(localDataset.journal().file().durable())
                 .setMasterId(link == null ? ownIdIfLastMaster() : link.master().id())
                 .setHost(ownAddress.getHost())
                 .setPort(ownAddress.getPort())
@@ -92,7 +92,7 @@ final class StatusReporter {
                 .setCaughtUp(roleEffects.hasCompleteCopy())
                 .setNewerReplica(lostWritesCheck.replicaIdWithNewerWrites())
                 .setInFullSync(roleEffects.isInFullSync())
-                .setClusterEnabled(data.servingState().isClusterEnabled())
+                .setClusterEnabled(localDataset.servingState().isClusterEnabled())
                 .setLinkUp(link != null && link.linkState() == FeedReceiver.Link.CONNECTED)
                 .setStrictReplicas(isMaster ? agreement.configuredAckCount() : 0)
                 .setStrictWaiting(isMaster && !agreement.isAgreementReached())
@@ -100,7 +100,7 @@ final class StatusReporter {
                 .setLeaseMs(replyGates.writeLease().durationMs())
                 .setValidityFactor(directives.replicaValidityFactor())
                 .setMissedMaster(!servingChecks.wasEverUpToDate()
-                        && !currentRole.hasAllData()
+                        && !currentRole.isMasterOrConnectedReplica()
                         && (link == null || !link.hasMasterData()));
     }
 
@@ -112,9 +112,9 @@ final class StatusReporter {
 
     /// `replica-priority` as the sentinels see it: a node with a full disk is their last choice.
     int effectiveReplicaPriority() {
-        int configured = config.get().replicaPriority();
-        return configured != 0 && data.servingState().hasRestriction(ServingState.DISK_FULL)
+        int configuredPriority = config.get().replicaPriority();
+        return configuredPriority != 0 && localDataset.servingState().hasRestriction(ServingState.DISK_FULL)
                 ? Integer.MAX_VALUE
-                : configured;
+                : configuredPriority;
     }
 }

@@ -14,40 +14,40 @@ import org.jspecify.annotations.Nullable;
 /// The replica's side of FAILOVER: it becomes the master at the request of its master. [Failover] is the other
 /// side.
 final class TakeOver {
-    private final ShardRole role;
+    private final ShardRole shardRole;
     private final CurrentRole currentRole;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final BooleanSupplier hasSentinels;
 
     /// @param hasSentinels whether any sentinel monitors this node
-    TakeOver(ShardRole role, CurrentRole currentRole, LocalData data, BooleanSupplier hasSentinels) {
-        this.role = role;
+    TakeOver(ShardRole shardRole, CurrentRole currentRole, LocalData localDataset, BooleanSupplier hasSentinels) {
+        this.shardRole = shardRole;
         this.currentRole = currentRole;
-        this.data = data;
+        this.localDataset = localDataset;
         this.hasSentinels = hasSentinels;
     }
 
     /// Makes this replica the master, because its master has received FAILOVER. The request may be repeated.
     LeadReply becomeMaster(TakeOverRequest request) throws IOException {
-        synchronized (role) {
-            boolean hasBegun = data.journal().epochHistory().epochStarts().stream()
+        synchronized (shardRole) {
+            boolean hasRequestedEpochBegun = localDataset.journal().epochHistory().epochStarts().stream()
                     .anyMatch(start -> start.epoch() == request.getEpoch()
                             && start.coordinator().equals(request.getCoordinator()));
-            if (hasBegun && role.isMaster()) {
+            if (hasRequestedEpochBegun && shardRole.isMaster()) {
                 return LeadReply.newBuilder().setPromoted(true).build();
             }
             var refusal = refusalReason(request);
             if (refusal != null) {
                 return LeadReply.newBuilder().setReason(refusal).build();
             }
-            var promise = role.promiseEpoch(PromiseRequest.newBuilder()
+            var promise = shardRole.promiseEpoch(PromiseRequest.newBuilder()
                     .setEpoch(request.getEpoch())
                     .setCoordinator(request.getCoordinator())
                     .build());
             if (!promise.getGranted()) {
                 return LeadReply.newBuilder().setReason(promise.getReason()).build();
             }
-            return role.becomeMaster(LeadRequest.newBuilder()
+            return shardRole.becomeMaster(LeadRequest.newBuilder()
                     .setEpoch(request.getEpoch())
                     .setCoordinator(request.getCoordinator())
                     .setIncarnation(promise.getIncarnation())
@@ -57,16 +57,16 @@ final class TakeOver {
     }
 
     private @Nullable String refusalReason(TakeOverRequest request) {
-        if (data.servingState().isClusterEnabled() || hasSentinels.getAsBoolean()) {
+        if (localDataset.servingState().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             return "sentinels choose the master of this node";
         }
-        if (data.servingState().hasRestriction(ServingState.SHUTTING_DOWN)) {
+        if (localDataset.servingState().hasRestriction(ServingState.SHUTTING_DOWN)) {
             return ShardRole.SHUTTING_DOWN_REASON;
         }
         if (!currentRole.isSyncedWith(request.getMasterId())
-                || Long.compareUnsigned(data.journal().end(), request.getOffset()) < 0) {
+                || Long.compareUnsigned(localDataset.journal().end(), request.getOffset()) < 0) {
             return "it is not connected to this master, or lacks writes";
         }
-        return request.getEpoch() == role.nextEpoch() ? null : "its next epoch is " + role.nextEpoch();
+        return request.getEpoch() == shardRole.nextEpoch() ? null : "its next epoch is " + shardRole.nextEpoch();
     }
 }

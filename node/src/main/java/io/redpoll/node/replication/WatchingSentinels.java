@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// them; without a cluster, a node knows them only from these requests. Safe for any thread.
 public final class WatchingSentinels {
 
-    private static final long SENTINEL_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long HEARTBEAT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// The maximum number of sentinels to remember. No real setup has more, so further ones would be an attack.
     private static final int SENTINELS_MAX = 64;
@@ -68,7 +68,7 @@ public final class WatchingSentinels {
         }
     }
 
-    private final Map<HostAndPort, Heard> heartbeatsByAddress = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, Heard> lastHeartbeatBySentinel = new ConcurrentHashMap<>();
     private final MonotonicClock clock;
 
     public WatchingSentinels(MonotonicClock clock) {
@@ -80,25 +80,25 @@ public final class WatchingSentinels {
         var address = new HostAndPort(
                 request.getSentinel().getHost(), request.getSentinel().getPort());
         if (address.host().length() <= HOST_LENGTH_MAX
-                && (heartbeatsByAddress.size() < SENTINELS_MAX || heartbeatsByAddress.containsKey(address))) {
-            heartbeatsByAddress.put(address, new Heard(stream, clock.nowNs()));
+                && (lastHeartbeatBySentinel.size() < SENTINELS_MAX || lastHeartbeatBySentinel.containsKey(address))) {
+            lastHeartbeatBySentinel.put(address, new Heard(stream, clock.nowNs()));
         }
     }
 
     /// Asks all sentinels for a write lease, because this node does not know which of them is their leader.
-    void askForLease(long fromNs) {
+    void askForLease(long leaseStartNs) {
         var request = StatusReply.newBuilder()
-                .setAsksForLease(LeaseRequest.newBuilder().setFromNs(fromNs))
+                .setAsksForLease(LeaseRequest.newBuilder().setFromNs(leaseStartNs))
                 .build();
         activeStreams().forEach(stream -> stream.send(request));
     }
 
     /// The streams of the sentinels, the most recently heard first.
     private List<Stream> activeStreams() {
-        long now = clock.nowNs();
-        heartbeatsByAddress.values().removeIf(heard -> now - heard.lastHeardAtNs() > SENTINEL_TIMEOUT_NS);
-        return heartbeatsByAddress.values().stream()
-                .sorted(Comparator.comparingLong(heard -> now - heard.lastHeardAtNs()))
+        long nowNs = clock.nowNs();
+        lastHeartbeatBySentinel.values().removeIf(heard -> nowNs - heard.lastHeardAtNs() > HEARTBEAT_TIMEOUT_NS);
+        return lastHeartbeatBySentinel.values().stream()
+                .sorted(Comparator.comparingLong(heard -> nowNs - heard.lastHeardAtNs()))
                 .map(Heard::statusStream)
                 .toList();
     }
@@ -125,7 +125,7 @@ public final class WatchingSentinels {
 
     /// Called when a sentinel reports the outcome of [#requestHandOver].
     void onHandOverOutcome(HandOverReply outcome) {
-        heartbeatsByAddress
+        lastHeartbeatBySentinel
                 .values()
                 .forEach(heard -> heard.statusStream().handOverOutcome.complete(outcome));
     }

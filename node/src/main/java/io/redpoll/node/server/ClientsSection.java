@@ -30,7 +30,7 @@ public final class ClientsSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         long input = 0;
         long output = 0;
         for (var session : sessions.all()) {

@@ -15,7 +15,7 @@ public final class CpuSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         ProcessorTime spent;
         try {
             spent = ProcessorTime.readCurrent();

@@ -18,7 +18,7 @@ public final class ErrorsSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         counters.errorCountsByCode().forEach((code, count) -> to.addField("errorstat_" + code, "count=" + count));
     }
 }

@@ -55,7 +55,7 @@ public final class Info {
             if (all
                     || (defaults && section.isShownByDefault())
                     || wanted.contains(Ascii.toLowerCase(section.title()))) {
-                section.write(lines.beginSection(section.title()));
+                section.writeFields(lines.beginSection(section.title()));
             }
         }
     }

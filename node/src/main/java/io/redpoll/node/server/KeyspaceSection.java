@@ -18,7 +18,7 @@ public final class KeyspaceSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         for (int db = 0; db < keyspace.databaseCount(); db++) {
             long keys = keyspace.keyCount(db);
             if (keys > 0) {

@@ -51,7 +51,7 @@ public final class ServerSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         long nowUs = clock.nowUs();
         long upSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNs);
         var dialect = helloInfo.dialect();

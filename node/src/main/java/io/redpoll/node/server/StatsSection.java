@@ -90,7 +90,7 @@ public final class StatsSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         var now = currentSyncCounts.get();
         var before = syncCountsAtReset;
         var synchronizations = new Synchronizations(

@@ -26,7 +26,7 @@ public final class TlsSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         long nowMs = clock.nowMs();
         var all = tls.certificatesOrNull();
         writeCertificateFields(

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The caller first tries [#tryPartialSync()], or else sends a snapshot. Then it calls [#sendRecordsOrHeartbeat()] and
 /// [#trySleepUntilAppend()] whenever the transport is woken, and at least once per heartbeat, until the feed [is
-/// over][#hasEnded()]. It makes these calls one at a time. Any thread may call the methods of [Quorum.Member] and
+/// over][#checkHasEnded()]. It makes these calls one at a time. Any thread may call the methods of [Quorum.Member] and
 /// [#onAck(Ack)].
 public final class Feed implements Quorum.Member {
-    private static final int BATCH_BYTES = 128 << 10;
+    private static final int JOURNAL_BATCH_BYTES_MAX = 128 << 10;
 
     /// The rest of the master.
     public interface Node {
@@ -65,45 +65,45 @@ public final class Feed implements Quorum.Member {
     /// @param heartbeatIntervalNs the longest time between two messages
     public record Limits(int payloadBytesMax, long heartbeatIntervalNs) {}
 
-    private final Node node;
+    private final Node localNode;
     private final Transport transport;
     private final Journal journal;
     private final Quorum quorum;
-    private final Term term;
+    private final Term masterTerm;
     private final Hello replicaHello;
     private final Limits limits;
     private final MonotonicClock clock;
-    private final ReplicaProgress progress;
-    private final Runnable wakeTransport;
+    private final ReplicaProgress replicaProgress;
+    private final Runnable wakeTransportTask;
 
-    private volatile boolean isSynchronized;
-    private volatile @Nullable String endReason;
+    private volatile boolean hasCompletedSync;
+    private volatile @Nullable String disconnectReason;
     private @Nullable Reader journalReader;
     private long lastSentAtNs;
 
     /// How many bytes of the reader's last poll were sent.
-    private int sentBatchBytes;
+    private int bytesSentOfCurrentBatch;
 
     public Feed(
-            Node node,
+            Node localNode,
             Transport transport,
             Journal journal,
             Quorum quorum,
-            Term term,
+            Term masterTerm,
             Hello replicaHello,
             Limits limits,
             MonotonicClock clock) {
-        this.node = node;
+        this.localNode = localNode;
         this.transport = transport;
         this.journal = journal;
         this.quorum = quorum;
-        this.term = term;
+        this.masterTerm = masterTerm;
         this.replicaHello = replicaHello;
         this.limits = limits;
         this.clock = clock;
-        this.wakeTransport = transport::wake;
+        this.wakeTransportTask = transport::wake;
         this.lastSentAtNs = clock.nowNs();
-        this.progress = new ReplicaProgress(lastSentAtNs);
+        this.replicaProgress = new ReplicaProgress(lastSentAtNs);
     }
 
     @Override
@@ -113,35 +113,35 @@ public final class Feed implements Quorum.Member {
 
     @Override
     public boolean isOnline() {
-        return isSynchronized && endReason == null;
+        return hasCompletedSync && disconnectReason == null;
     }
 
     @Override
     public ReplicaProgress progress() {
-        return progress;
+        return replicaProgress;
     }
 
     @Override
     public void requestConfirmation(long atNs) {
-        progress.requestConfirmation(atNs);
+        replicaProgress.requestConfirmation(atNs);
         wakeIfConfirmationDue();
     }
 
     public void onAck(Ack ack) {
-        progress.onAck(ack, clock.nowNs());
+        replicaProgress.onAck(ack, clock.nowNs());
         wakeIfConfirmationDue();
     }
 
     private void wakeIfConfirmationDue() {
-        if (progress.isConfirmationDue()) {
+        if (replicaProgress.isConfirmationDue()) {
             transport.wake();
         }
     }
 
     @Override
     public void disconnect(String reason) {
-        if (endReason == null) {
-            endReason = reason;
+        if (disconnectReason == null) {
+            disconnectReason = reason;
         }
         transport.wake();
     }
@@ -151,20 +151,22 @@ public final class Feed implements Quorum.Member {
     ///
     /// @return the position from which it continues; negative if it needs a snapshot
     public long tryPartialSync() {
-        long common = EpochTables.commonOffset(journal.epochHistory(), journal.end(), replicaHello);
-        journalReader = journal.isRecording() && common >= Math.max(0, node.oldestResumablePosition())
-                ? journal.openReader(common)
+        long commonOffset = EpochTables.commonOffset(journal.epochHistory(), journal.end(), replicaHello);
+        journalReader = journal.isRecording() && commonOffset >= Math.max(0, localNode.oldestResumablePosition())
+                ? journal.openReader(commonOffset)
                 : null;
         if (journalReader == null) {
             return -1;
         }
-        progress.onResumed(common);
-        if (common < replicaHello.getOffset()) {
-            disconnect("the replica must save and remove what it has after " + common);
+        replicaProgress.onPartialSync(commonOffset);
+        if (commonOffset < replicaHello.getOffset()) {
+            disconnect("the replica must save and remove what it has after " + commonOffset);
         }
-        isSynchronized = true;
-        send(welcomeMessage(journal.epochHistory()).setCommonOffset(common).setStartOffset(common));
-        return common;
+        hasCompletedSync = true;
+        send(welcomeMessage(journal.epochHistory())
+                .setCommonOffset(commonOffset)
+                .setStartOffset(commonOffset));
+        return commonOffset;
     }
 
     /// Notes the position of a snapshot. Called at the moment of the snapshot, while nothing is appended.
@@ -177,74 +179,78 @@ public final class Feed implements Quorum.Member {
     ///
     /// @return the position of the snapshot
     public long beginSnapshot() {
-        var marked = journalReader;
-        if (marked == null) {
+        var snapshotReader = journalReader;
+        if (snapshotReader == null) {
             disconnect("the journal was reset");
             return 0;
         }
-        long start = marked.endPosition();
-        long common = EpochTables.commonOffset(journal.epochHistory(), start, replicaHello);
-        send(welcomeMessage(journal.epochHistory().truncatedAt(start))
-                .setCommonOffset(Math.max(0, common))
+        long snapshotOffset = snapshotReader.endPosition();
+        long commonOffset = EpochTables.commonOffset(journal.epochHistory(), snapshotOffset, replicaHello);
+        send(welcomeMessage(journal.epochHistory().truncatedAt(snapshotOffset))
+                .setCommonOffset(Math.max(0, commonOffset))
                 .setFull(true)
-                .setStartOffset(start));
-        return start;
+                .setStartOffset(snapshotOffset));
+        return snapshotOffset;
     }
 
     /// Sends as many bytes of a snapshot as fit into a message, and returns their number.
     ///
     /// @param length up to the end of a command
     public int sendSnapshotChunk(long address, int length) {
-        var part = wrapPayload(address, length);
-        send(SnapshotChunk.newBuilder().setCommands(part).setMore(part.size() < length));
-        return part.size();
+        var chunkPayload = wrapPayload(address, length);
+        send(SnapshotChunk.newBuilder().setCommands(chunkPayload).setMore(chunkPayload.size() < length));
+        return chunkPayload.size();
     }
 
     public void endSnapshot() {
-        isSynchronized = true;
+        hasCompletedSync = true;
         send(SnapshotChunk.newBuilder().setLast(true));
     }
 
     private Welcome.Builder welcomeMessage(EpochTable history) {
         return Welcome.newBuilder()
-                .setMasterId(term.master().id())
-                .setShardId(term.shardId())
-                .setReplacedShardId(term.replacedShardId())
-                .setEpoch(term.replicationChain().epoch())
-                .addAllUpstream(term.replicationChain().nodeIds())
-                .setHost(term.master().host())
-                .setPort(term.master().port())
-                .setKeys(node.keyCount())
-                .setMemoryBytes(node.usedMemory())
+                .setMasterId(masterTerm.master().id())
+                .setShardId(masterTerm.shardId())
+                .setReplacedShardId(masterTerm.replacedShardId())
+                .setEpoch(masterTerm.replicationChain().epoch())
+                .addAllUpstream(masterTerm.replicationChain().nodeIds())
+                .setHost(masterTerm.master().host())
+                .setPort(masterTerm.master().port())
+                .setKeys(localNode.keyCount())
+                .setMemoryBytes(localNode.usedMemory())
                 .addAllHistory(EpochTables.toWire(history));
     }
 
     /// Sends the records that the journal has now, as far as the transport has room, but at least one message.
     /// Without new records, it sends a heartbeat if one is due.
     public void sendRecordsOrHeartbeat() {
-        var from = Objects.requireNonNull(journalReader);
-        long end = journal.end();
-        if (!sendNextRecords(from)) {
+        var reader = Objects.requireNonNull(journalReader);
+        long journalEndOffset = journal.end();
+        if (!sendNextRecords(reader)) {
             sendHeartbeatIfDue();
             return;
         }
         boolean hasSent = true;
-        while (hasSent && from.position() + sentBatchBytes < end && transport.isReady()) {
-            hasSent = sendNextRecords(from);
+        while (hasSent && reader.position() + bytesSentOfCurrentBatch < journalEndOffset && transport.isReady()) {
+            hasSent = sendNextRecords(reader);
         }
     }
 
-    private boolean sendNextRecords(Reader from) {
-        if (sentBatchBytes == from.polledBytes()) {
-            sentBatchBytes = 0;
-            if (!from.pollFrames(BATCH_BYTES)) {
+    private boolean sendNextRecords(Reader reader) {
+        if (bytesSentOfCurrentBatch == reader.polledBytes()) {
+            bytesSentOfCurrentBatch = 0;
+            if (!reader.pollFrames(JOURNAL_BATCH_BYTES_MAX)) {
                 return false;
             }
         }
-        var part = wrapPayload(from.polledAddress() + sentBatchBytes, from.polledBytes() - sentBatchBytes);
-        long offset = from.position() + sentBatchBytes;
-        sentBatchBytes += part.size();
-        send(Frames.newBuilder().setOffset(offset).setBytes(part).setMore(sentBatchBytes < from.polledBytes()));
+        var payload = wrapPayload(
+                reader.polledAddress() + bytesSentOfCurrentBatch, reader.polledBytes() - bytesSentOfCurrentBatch);
+        long offset = reader.position() + bytesSentOfCurrentBatch;
+        bytesSentOfCurrentBatch += payload.size();
+        send(Frames.newBuilder()
+                .setOffset(offset)
+                .setBytes(payload)
+                .setMore(bytesSentOfCurrentBatch < reader.polledBytes()));
         return true;
     }
 
@@ -258,14 +264,16 @@ public final class Feed implements Quorum.Member {
     ///
     /// @return false if there is more to send already
     public boolean trySleepUntilAppend() {
-        var from = Objects.requireNonNull(journalReader);
-        return !transport.isReady() || (sentBatchBytes == from.polledBytes() && from.runOnNextAppend(wakeTransport));
+        var reader = Objects.requireNonNull(journalReader);
+        return !transport.isReady()
+                || (bytesSentOfCurrentBatch == reader.polledBytes() && reader.runOnNextAppend(wakeTransportTask));
     }
 
     /// Asks the replica to confirm that it still follows, if nothing was sent for a while or a reply waits for
     /// that. Sends nothing if this node is a replica that has lost its own master.
     public void sendHeartbeatIfDue() {
-        if ((timeUntilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.replicationChain() != null) {
+        if ((timeUntilHeartbeatNs() <= 0 || replicaProgress.isConfirmationDue())
+                && localNode.replicationChain() != null) {
             send(Frames.newBuilder().setOffset(journalReader == null ? 0 : journalReader.endPosition()));
         }
     }
@@ -277,15 +285,15 @@ public final class Feed implements Quorum.Member {
 
     private void send(Frames.Builder frames) {
         long nowNs = clock.nowNs();
-        boolean isAwaited =
-                frames.getBytes().isEmpty() || progress.isConfirmationDue() || quorum.needsImmediateAcks(nowNs);
-        if (isAwaited) {
-            progress.markAckRequestSent(nowNs);
+        boolean needsImmediateAck =
+                frames.getBytes().isEmpty() || replicaProgress.isConfirmationDue() || quorum.needsImmediateAcks(nowNs);
+        if (needsImmediateAck) {
+            replicaProgress.markAckRequestSent(nowNs);
         }
-        frames.setAckLater(!isAwaited)
-                .setEpoch(term.replicationChain().epoch())
+        frames.setAckLater(!needsImmediateAck)
+                .setEpoch(masterTerm.replicationChain().epoch())
                 .setSentAtNs(nowNs)
-                .setLeaseMs(quorum.leaseMs());
+                .setLeaseMs(quorum.requestedLeaseMs());
         send(MasterMessage.newBuilder().setFrames(frames), nowNs);
     }
 
@@ -302,31 +310,31 @@ public final class Feed implements Quorum.Member {
         transport.send(message.build());
     }
 
-    /// Whether nothing more must be sent. The caller then [closes][#close()] the feed.
-    public boolean hasEnded() {
-        var current = node.replicationChain();
-        if (endReason != null) {
+    /// Whether nothing more must be sent. The caller then [closes][#closeAndBuildRefusal()] the feed.
+    public boolean checkHasEnded() {
+        var currentChain = localNode.replicationChain();
+        if (disconnectReason != null) {
             return true;
         }
         if (journalReader != null && journalReader.hasLostPosition()) {
             disconnect("the replica is too far behind");
-        } else if (current != null && !current.equals(term.replicationChain())) {
+        } else if (currentChain != null && !currentChain.equals(masterTerm.replicationChain())) {
             // Disconnect, so that the replica learns the address of its new master. As in Redis, it resumes from
             // its position if it can.
             disconnect("it has another master now, or none");
         }
-        return endReason != null;
+        return disconnectReason != null;
     }
 
     /// Releases the journal, and returns the last message for the replica.
-    public MasterMessage close() {
+    public MasterMessage closeAndBuildRefusal() {
         if (journalReader != null) {
             journalReader.close();
         }
         return MasterMessage.newBuilder()
                 .setRefusal(Refusal.newBuilder()
-                        .setPromisedEpoch(term.replicationChain().epoch())
-                        .setReason(String.valueOf(endReason)))
+                        .setPromisedEpoch(masterTerm.replicationChain().epoch())
+                        .setReason(String.valueOf(disconnectReason)))
                 .build();
     }
 }

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// [#forbidDataReplacement()].
 public final class FeedReceiver {
     private static final Logger LOG = Logger.getLogger(FeedReceiver.class.getName());
-    private static final long RETRY_MS_MIN = 20;
-    private static final long RETRY_MS_MAX = 200;
+    private static final long RECONNECT_DELAY_MS_MIN = 20;
+    private static final long RECONNECT_DELAY_MS_MAX = 200;
 
     /// The retry delay if the next attempt will probably fail, too, and costs the master a snapshot or a
     /// handshake.
@@ -40,7 +40,7 @@ public final class FeedReceiver {
 
     /// The retry delay after a disk error. It is long because each attempt may cost the master a snapshot, and a
     /// full disk rarely has room again soon.
-    private static final long DISK_RETRY_MS = 10_000;
+    private static final long RETRY_AFTER_DISK_ERROR_MS = 10_000;
 
     /// The longest retry delay while the master's snapshots cannot be applied.
     private static final long FULL_SYNC_RETRY_MS_MAX = 30_000;
@@ -49,7 +49,7 @@ public final class FeedReceiver {
     private static final long ACK_DELAY_MS = 100;
 
     /// The reason of a refusal appears in INFO and in the log.
-    private static final int REASON_LENGTH_MAX = 1024;
+    private static final int REFUSAL_REASON_LENGTH_MAX = 1024;
 
     /// The state of the link to the master.
     public enum Link {
@@ -75,8 +75,8 @@ public final class FeedReceiver {
 
         /// Whether the data of a master that lacks some of the data here may replace it.
         ///
-        /// @param loss what would be lost
-        boolean allowsDataReplacement(Master master, String loss) throws IOException, InterruptedException;
+        /// @param dataLossReason what would be lost
+        boolean allowsDataReplacement(Master master, String dataLossReason) throws IOException, InterruptedException;
 
         /// Keeps the data in a file, before a master replaces it that has no history in common with it.
         ///
@@ -139,12 +139,12 @@ public final class FeedReceiver {
     ///     it copies a large value
     public record Settings(String host, int port, boolean isNeverElected, long timeoutMs, long fullSyncTimeoutMs) {}
 
-    private final Node node;
+    private final Node localNode;
     private final Transport transport;
     private final Journal journal;
     private final NodeIdentity identity;
-    private final MasterCheck masterCheck;
-    private final Lease lease;
+    private final MasterCheck masterAcceptanceCheck;
+    private final Lease leaseGrantedToMaster;
     private final Settings settings;
     private final MonotonicClock clock;
 
@@ -152,7 +152,7 @@ public final class FeedReceiver {
     private final Master configuredMaster;
 
     /// The server that this node actually follows: [#configuredMaster], or its master if that server is a replica.
-    private volatile Master master;
+    private volatile Master currentMaster;
 
     private volatile Link linkState = Link.CONNECT;
     private volatile boolean isStopped;
@@ -164,45 +164,45 @@ public final class FeedReceiver {
     private volatile long snapshotBytesReceived;
     private volatile String linkError = "";
 
-    private @Nullable Resynchronization resynchronization;
+    private @Nullable Resynchronization fullSyncInProgress;
     private String masterShardId = "";
     private boolean needsFullSync;
     private boolean isAckScheduled;
     private long masterSentAtNs;
-    private long retryDelayMs = RETRY_MS_MIN;
+    private long retryDelayMs = RECONNECT_DELAY_MS_MIN;
     private long fullSyncRetryDelayMs = REFUSAL_RETRY_MS;
 
-    /// @param lease renewed whenever the master asks for it
+    /// @param leaseGrantedToMaster renewed whenever the master asks for it
     /// @param hasCompleteData whether the data here is complete, though possibly old
     public FeedReceiver(
-            Node node,
+            Node localNode,
             Transport transport,
             Journal journal,
             NodeIdentity identity,
             boolean isInCluster,
-            Lease lease,
+            Lease leaseGrantedToMaster,
             Settings settings,
             MonotonicClock clock,
-            Master master,
+            Master currentMaster,
             boolean hasCompleteData) {
-        this.node = node;
+        this.localNode = localNode;
         this.transport = transport;
         this.journal = journal;
         this.identity = identity;
-        this.masterCheck = new MasterCheck(identity, journal, node::keyCount, isInCluster);
-        this.lease = lease;
+        this.masterAcceptanceCheck = new MasterCheck(identity, journal, localNode::keyCount, isInCluster);
+        this.leaseGrantedToMaster = leaseGrantedToMaster;
         this.settings = settings;
         this.clock = clock;
-        this.configuredMaster = master;
-        this.master = master;
+        this.configuredMaster = currentMaster;
+        this.currentMaster = currentMaster;
         this.hasCompleteData = hasCompleteData;
-        this.needsFullSync = node.hasUnappliedRecord();
+        this.needsFullSync = localNode.hasUnappliedRecord();
         this.lastHeardAtNs = clock.nowNs();
         this.linkDownSinceNs = lastHeardAtNs;
     }
 
     public Master master() {
-        return master;
+        return currentMaster;
     }
 
     public Link linkState() {
@@ -227,12 +227,12 @@ public final class FeedReceiver {
     /// Whether the master's data may replace the data here, whatever that is. Never true once this node has
     /// received the master's data.
     public boolean masterMayReplaceData() {
-        return master.mayReplaceData() && !hasSyncedWithMaster;
+        return currentMaster.mayReplaceReplicaData() && !hasSyncedWithMaster;
     }
 
     /// Takes away the master's permission to replace the data here, also for later starts.
     public void forbidDataReplacement() {
-        master = master.forbiddingDataReplacement();
+        currentMaster = currentMaster.forbiddingDataReplacement();
     }
 
     public long lastHeardAtNs() {
@@ -272,7 +272,7 @@ public final class FeedReceiver {
         linkState = Link.CONNECTING;
         lastHeardAtNs = clock.nowNs();
         try {
-            transport.connect(master);
+            transport.connect(currentMaster);
             transport.send(ReplicaMessage.newBuilder().setHello(helloMessage()).build());
         } catch (RuntimeException e) {
             warnAndReconnect("cannot connect: " + ErrorText.of(e));
@@ -292,7 +292,7 @@ public final class FeedReceiver {
         if (!needsFullSync) {
             hello.addAllHistory(EpochTables.toWire(journal.epochHistory())).setOffset(journal.end());
         }
-        return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keyCount() > 0)
+        return hello.setHasKeys(hello.getHistoryCount() == 0 && localNode.keyCount() > 0)
                 .build();
     }
 
@@ -305,8 +305,8 @@ public final class FeedReceiver {
     public void disconnect() {
         transport.disconnect();
         masterSentAtNs = 0; // the next master has another clock
-        var incomplete = resynchronization;
-        resynchronization = null;
+        var incomplete = fullSyncInProgress;
+        fullSyncInProgress = null;
         if (incomplete != null) {
             incomplete.close();
         }
@@ -321,7 +321,9 @@ public final class FeedReceiver {
         disconnect();
         if (!isStopped) {
             transport.schedule(this::connect, retryDelayMs);
-            retryDelayMs = retryDelayMs > RETRY_MS_MAX ? RETRY_MS_MIN : Math.min(RETRY_MS_MAX, retryDelayMs * 2);
+            retryDelayMs = retryDelayMs > RECONNECT_DELAY_MS_MAX
+                    ? RECONNECT_DELAY_MS_MIN
+                    : Math.min(RECONNECT_DELAY_MS_MAX, retryDelayMs * 2);
         }
     }
 
@@ -329,10 +331,10 @@ public final class FeedReceiver {
     public void warnAndReconnect(String reason) {
         if (!linkError.equals(reason)) {
             linkError = reason;
-            LOG.log(Level.WARNING, "Not following {0}: {1}", new Object[] {master, reason});
+            LOG.log(Level.WARNING, "Not following {0}: {1}", new Object[] {currentMaster, reason});
         }
-        if (!master.hasSameAddress(configuredMaster)) {
-            master = master.movedTo(configuredMaster.host(), configuredMaster.port());
+        if (!currentMaster.hasSameAddress(configuredMaster)) {
+            currentMaster = currentMaster.withAddress(configuredMaster.host(), configuredMaster.port());
         }
         reconnect();
     }
@@ -368,7 +370,7 @@ public final class FeedReceiver {
                 case SNAPSHOT -> onSnapshotChunk(message.getSnapshot());
                 case FRAMES -> onFrames(message.getFrames());
                 case REFUSAL -> onRefusal(message.getRefusal());
-                case PUBLICATION -> node.onPublication(message.getPublication());
+                case PUBLICATION -> localNode.onPublication(message.getPublication());
                 case MESSAGE_NOT_SET -> {}
             }
         } catch (IllegalArgumentException outOfPlace) {
@@ -377,9 +379,9 @@ public final class FeedReceiver {
         } catch (IllegalStateException unusable) {
             resyncAfterApplyFailure(unusable);
         } catch (IOException e) {
-            retryDelayMs = DISK_RETRY_MS;
-            warnAndReconnect(
-                    "cannot write to the disk, retrying every " + DISK_RETRY_MS / 1000 + " s: " + ErrorText.of(e));
+            retryDelayMs = RETRY_AFTER_DISK_ERROR_MS;
+            warnAndReconnect("cannot write to the disk, retrying every " + RETRY_AFTER_DISK_ERROR_MS / 1000 + " s: "
+                    + ErrorText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -389,9 +391,9 @@ public final class FeedReceiver {
     /// If the journal already has the record, this node must not become the master before a full resynchronization.
     private void resyncAfterApplyFailure(IllegalStateException failure) {
         LOG.log(Level.SEVERE, "Cannot apply what {0} sent: a full resynchronization follows: {1}", new Object[] {
-            master, ErrorText.of(failure)
+            currentMaster, ErrorText.of(failure)
         });
-        if (node.hasUnappliedRecord()) {
+        if (localNode.hasUnappliedRecord()) {
             hasCompleteData = false;
         }
         needsFullSync = true;
@@ -403,15 +405,16 @@ public final class FeedReceiver {
     /// Handles a refusal. The configuration may name a node that has since become a replica. If sentinels watch that
     /// replica, this node follows the replica's master instead, so that the sentinels can find this node.
     private void onRefusal(Refusal refusal) {
-        boolean isElsewhere = HostAndPort.isValid(refusal.getMasterHost(), refusal.getMasterPort())
+        boolean redirectsToOtherNode = HostAndPort.isValid(refusal.getMasterHost(), refusal.getMasterPort())
                 && !(refusal.getMasterHost().equals(settings.host()) && refusal.getMasterPort() == settings.port());
-        if (!isMasterSetByOperator() || !master.hasSameAddress(configuredMaster) || !isElsewhere) {
+        if (!isMasterSetByOperator() || !currentMaster.hasSameAddress(configuredMaster) || !redirectsToOtherNode) {
             var reason = refusal.getReason();
-            warnAndReconnect(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
+            warnAndReconnect(reason.substring(0, Math.min(reason.length(), REFUSAL_REASON_LENGTH_MAX)));
             return;
         }
-        master = master.movedTo(refusal.getMasterHost(), refusal.getMasterPort());
-        LOG.log(Level.INFO, "{0} is a replica: following its master {1}", new Object[] {configuredMaster, master});
+        currentMaster = currentMaster.withAddress(refusal.getMasterHost(), refusal.getMasterPort());
+        LOG.log(Level.INFO, "{0} is a replica: following its master {1}", new Object[] {configuredMaster, currentMaster
+        });
         reconnect();
     }
 
@@ -421,7 +424,7 @@ public final class FeedReceiver {
             return;
         }
         var history = EpochTables.fromWire(welcome.getHistoryList());
-        if (!needsFullSync && isLookalikeHistoryOfOtherShard(welcome)) {
+        if (!needsFullSync && isCommonOffsetFromOtherShard(welcome)) {
             needsFullSync = true;
             reconnect();
             return;
@@ -430,27 +433,34 @@ public final class FeedReceiver {
             LOG.log(
                     Level.INFO,
                     "{0} has replaced its data by that of another master, as an operator requested: this replica does the same",
-                    master);
+                    currentMaster);
             reconnectToReplaceData();
             return;
         }
-        if (!isMasterSetByOperator() && !masterMayReplaceData() && masterCheck.isMasterOfFormerShard(welcome)) {
-            LOG.log(Level.INFO, "The sentinels undo a REPLICAOF: the data of {0} replaces the data here", master);
+        if (!isMasterSetByOperator()
+                && !masterMayReplaceData()
+                && masterAcceptanceCheck.isMasterOfFormerShard(welcome)) {
+            LOG.log(
+                    Level.INFO,
+                    "The sentinels undo a REPLICAOF: the data of {0} replaces the data here",
+                    currentMaster);
             reconnectToReplaceData();
             return;
         }
-        var loss = masterMayReplaceData() ? null : masterCheck.overridableRefusalReason(welcome, history);
-        if (loss != null && node.allowsDataReplacement(master, loss)) {
+        var dataLossReason =
+                masterMayReplaceData() ? null : masterAcceptanceCheck.overridableRefusalReason(welcome, history);
+        if (dataLossReason != null && localNode.allowsDataReplacement(currentMaster, dataLossReason)) {
             needsFullSync = true;
             reconnectToReplaceData();
             return;
         }
-        var objection = masterCheck.acceptOrRefusalReason(welcome, history, master, masterMayReplaceData());
-        if (objection != null) {
-            warnAndReconnectLater(objection);
+        var refusalReason = masterAcceptanceCheck.acceptMasterOrGiveRefusal(
+                welcome, history, currentMaster, masterMayReplaceData());
+        if (refusalReason != null) {
+            warnAndReconnectLater(refusalReason);
         } else if (!masterMayReplaceData()
-                && masterCheck.commonOffset(history) <= 0
-                && node.backUpUnrelatedData(master)) {
+                && masterAcceptanceCheck.commonOffset(history) <= 0
+                && localNode.backUpUnrelatedData(currentMaster)) {
             reconnect(); // the master may have stopped waiting
         } else {
             startSync(welcome, history);
@@ -458,14 +468,14 @@ public final class FeedReceiver {
     }
 
     /// Unrelated journals look alike if one sentinel has begun the same epoch at the same offset in both.
-    private boolean isLookalikeHistoryOfOtherShard(Welcome welcome) {
+    private boolean isCommonOffsetFromOtherShard(Welcome welcome) {
         return welcome.getCommonOffset() > 0
                 && !identity.shardId().isEmpty()
                 && !identity.shardId().equals(welcome.getShardId());
     }
 
     private void reconnectToReplaceData() {
-        master = Master.atAddress(master.host(), master.port());
+        currentMaster = Master.atAddress(currentMaster.host(), currentMaster.port());
         hasSyncedWithMaster = false;
         reconnect();
     }
@@ -480,58 +490,58 @@ public final class FeedReceiver {
     }
 
     private void startSync(Welcome welcome, EpochTable history) throws IOException, InterruptedException {
-        if (master.id().isEmpty()) {
-            master = master.withId(welcome.getMasterId());
+        if (currentMaster.id().isEmpty()) {
+            currentMaster = currentMaster.withId(welcome.getMasterId());
         }
-        var nodes = new ArrayList<>(welcome.getUpstreamList());
-        nodes.add(welcome.getMasterId());
-        replicationChain = new ReplicationChain(welcome.getEpoch(), List.copyOf(nodes));
+        var upstreamNodeIds = new ArrayList<>(welcome.getUpstreamList());
+        upstreamNodeIds.add(welcome.getMasterId());
+        replicationChain = new ReplicationChain(welcome.getEpoch(), List.copyOf(upstreamNodeIds));
         masterShardId = welcome.getShardId();
         if (welcome.getFull()) {
             rollBack(welcome);
-            hasCompleteData = hasCompleteData && masterCheck.commonOffset(history) > 0;
+            hasCompleteData = hasCompleteData && masterAcceptanceCheck.commonOffset(history) > 0;
             linkState = Link.SYNC;
             snapshotBytesReceived = 0;
-            resynchronization = node.beginFullSync(welcome, history);
-            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0}", master);
+            fullSyncInProgress = localNode.beginFullSync(welcome, history);
+            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0}", currentMaster);
         } else if (welcome.getCommonOffset() < journal.end()) {
             rollBack(welcome);
-            retryDelayMs = RETRY_MS_MIN;
+            retryDelayMs = RECONNECT_DELAY_MS_MIN;
             reconnect();
         } else {
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from position {1}",
-                    new Object[] {master, Long.toString(welcome.getStartOffset())});
+                    new Object[] {currentMaster, Long.toString(welcome.getStartOffset())});
             markLinkUp(history);
         }
     }
 
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
-        if (!new Rollback(node, journal, master)
-                .rollBackTo(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
+        if (!new Rollback(localNode, journal, currentMaster)
+                .tryRollBackTo(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
             needsFullSync = !welcome.getFull();
-            hasCompleteData = hasCompleteData && !node.hasUnappliedRecord();
+            hasCompleteData = hasCompleteData && !localNode.hasUnappliedRecord();
         }
     }
 
     private void onSnapshotChunk(SnapshotChunk chunk) throws IOException, InterruptedException {
-        var running = resynchronization;
-        if (running == null) {
+        var fullSync = fullSyncInProgress;
+        if (fullSync == null) {
             warnAndReconnect("it sent an unexpected snapshot");
             return;
         }
-        running.addChunk(chunk.getCommands(), chunk.getMore());
-        long received = snapshotBytesReceived + chunk.getCommands().size();
-        snapshotBytesReceived = received;
-        if (chunk.getLast() && running.replaceData()) {
-            resynchronization = null;
-            running.close();
+        fullSync.addChunk(chunk.getCommands(), chunk.getMore());
+        long totalBytesReceived = snapshotBytesReceived + chunk.getCommands().size();
+        snapshotBytesReceived = totalBytesReceived;
+        if (chunk.getLast() && fullSync.replaceData()) {
+            fullSyncInProgress = null;
+            fullSync.close();
             needsFullSync = false;
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: full resynchronization complete, {0} keys as of position {1}",
-                    new Object[] {Long.toString(node.keyCount()), Long.toString(journal.end())});
+                    new Object[] {Long.toString(localNode.keyCount()), Long.toString(journal.end())});
             markLinkUp(journal.epochHistory());
         }
     }
@@ -546,18 +556,18 @@ public final class FeedReceiver {
         hasSyncedWithMaster = true;
         hasCompleteData = true;
         linkError = "";
-        retryDelayMs = RETRY_MS_MIN;
+        retryDelayMs = RECONNECT_DELAY_MS_MIN;
         fullSyncRetryDelayMs = REFUSAL_RETRY_MS;
-        node.onLinkUp();
+        localNode.onLinkUp();
         journal.startRecording();
         acknowledge();
     }
 
     private void onFrames(Frames frames) {
         masterSentAtNs = frames.getSentAtNs();
-        lease.noteMasterMessage(lastHeardAtNs);
+        leaseGrantedToMaster.noteMasterMessage(lastHeardAtNs);
         if (frames.getLeaseMs() > 0) {
-            lease.renew(lastHeardAtNs, frames.getLeaseMs());
+            leaseGrantedToMaster.renew(lastHeardAtNs, frames.getLeaseMs());
         }
         if (frames.getBytes().isEmpty()) {
             acknowledge();
@@ -567,21 +577,21 @@ public final class FeedReceiver {
             warnAndReconnect("it sent commands too early");
             return;
         }
-        node.append(frames);
+        localNode.append(frames);
         if (frames.getAckLater()) {
             acknowledgeLater();
         } else {
             acknowledge();
         }
         if (journal.file().isLaggingTooFar()) {
-            node.awaitAofCatchUp();
+            localNode.awaitAofCatchUp();
             disconnectIfDiskFull();
         }
     }
 
     /// With a full disk, this node follows until the records that wait for room reach their memory limit.
     private boolean disconnectIfDiskFull() {
-        boolean isOutOfRoom = node.isDiskFull() && journal.file().isLaggingTooFar();
+        boolean isOutOfRoom = localNode.isDiskFull() && journal.file().isLaggingTooFar();
         if (isOutOfRoom) {
             warnAndReconnectLater("the disk of this node is full");
         }
@@ -605,7 +615,7 @@ public final class FeedReceiver {
         if (linkState == Link.CONNECTED) {
             transport.send(ReplicaMessage.newBuilder()
                     .setAck(Ack.newBuilder()
-                            .setDiskFull(node.isDiskFull())
+                            .setDiskFull(localNode.isDiskFull())
                             .setReceived(journal.end())
                             .setDurable(journal.file().durable())
                             .setSentAtNs(masterSentAtNs))

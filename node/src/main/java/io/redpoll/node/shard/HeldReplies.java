@@ -16,24 +16,24 @@ final class HeldReplies {
     interface Rule {
         /// Whether a reply can be sent.
         ///
-        /// @param position the end of the journal when the reply was made: the reply does not depend on later
-        ///     writes
-        /// @param madeAtNs when the reply was made
-        boolean isSafe(long position, long madeAtNs);
+        /// @param journalPosition the end of the journal when the reply was made: the reply does not depend on
+        ///     later writes
+        /// @param createdAtNs when the reply was made
+        boolean isSafe(long journalPosition, long createdAtNs);
     }
 
     private record Held(Reply reply, ReplyGate.Waiter waiter) {}
 
     private final Rule safetyRule;
     private final Queue<Held> waitingReplies =
-            new PriorityQueue<>(Comparator.<Held>comparingLong(held -> held.reply.position)
+            new PriorityQueue<>(Comparator.<Held>comparingLong(held -> held.reply.journalPosition)
                     .thenComparingLong(held -> held.reply.createdAtNs));
 
     /// The number of the last period as master that has ended. Its replies must not be sent any more.
     private volatile long lastEndedMasterPeriod;
 
     /// How many replies were cancelled since the queue was last purged. Guarded by the queue.
-    private int cancelledCount;
+    private int cancelledReplyCount;
 
     HeldReplies(Rule safetyRule) {
         this.safetyRule = safetyRule;
@@ -41,34 +41,34 @@ final class HeldReplies {
 
     /// @param masterPeriod the number of the period as master in which the reply was made; [Long#MAX_VALUE] if the
     ///     reply stays valid after that period
-    ReplyGate.Condition newCondition(long masterPeriod, long position, long madeAtNs) {
-        return new Reply(masterPeriod, position, madeAtNs);
+    ReplyGate.Condition newCondition(long masterPeriod, long journalPosition, long createdAtNs) {
+        return new Reply(masterPeriod, journalPosition, createdAtNs);
     }
 
     /// Sends the replies that have become safe.
     void releaseSafeReplies() {
-        List<Held> safe = new ArrayList<>();
+        List<Held> safeReplies = new ArrayList<>();
         synchronized (waitingReplies) {
-            for (var first = waitingReplies.peek();
-                    first != null && first.reply.isMet();
-                    first = waitingReplies.peek()) {
+            for (var oldestReply = waitingReplies.peek();
+                    oldestReply != null && oldestReply.reply.isMet();
+                    oldestReply = waitingReplies.peek()) {
                 waitingReplies.remove();
-                safe.add(first);
+                safeReplies.add(oldestReply);
             }
         }
-        safe.forEach(held -> held.waiter.onConditionMet());
+        safeReplies.forEach(held -> held.waiter.onConditionMet());
     }
 
     /// Drops all waiting replies of a period as master, and later ones, because the period has ended and they can
     /// never become safe.
     void dropRepliesOfMasterPeriod(long masterPeriod) {
-        List<Held> lost;
+        List<Held> lostReplies;
         synchronized (waitingReplies) {
             lastEndedMasterPeriod = masterPeriod;
-            lost = List.copyOf(waitingReplies);
+            lostReplies = List.copyOf(waitingReplies);
             waitingReplies.clear();
         }
-        lost.forEach(held -> held.waiter.onReplyLost());
+        lostReplies.forEach(held -> held.waiter.onReplyLost());
     }
 
     boolean isEmpty() {
@@ -79,7 +79,7 @@ final class HeldReplies {
 
     private final class Reply implements ReplyGate.Condition {
         private final long masterPeriod;
-        private final long position;
+        private final long journalPosition;
         private final long createdAtNs;
 
         /// Stays true once the condition was met: a lease may end while a large reply is still being sent.
@@ -87,15 +87,17 @@ final class HeldReplies {
 
         private boolean isCancelled;
 
-        Reply(long masterPeriod, long position, long createdAtNs) {
+        Reply(long masterPeriod, long journalPosition, long createdAtNs) {
             this.masterPeriod = masterPeriod;
-            this.position = position;
+            this.journalPosition = journalPosition;
             this.createdAtNs = createdAtNs;
         }
 
         @Override
         public boolean isMet() {
-            if (!wasConditionMet && masterPeriod > lastEndedMasterPeriod && safetyRule.isSafe(position, createdAtNs)) {
+            if (!wasConditionMet
+                    && masterPeriod > lastEndedMasterPeriod
+                    && safetyRule.isSafe(journalPosition, createdAtNs)) {
                 wasConditionMet = true;
             }
             return wasConditionMet;
@@ -106,10 +108,10 @@ final class HeldReplies {
         public void cancel() {
             synchronized (waitingReplies) {
                 isCancelled = true;
-                cancelledCount++;
-                if (cancelledCount > waitingReplies.size() / 8) {
+                cancelledReplyCount++;
+                if (cancelledReplyCount > waitingReplies.size() / 8) {
                     waitingReplies.removeIf(held -> held.reply.isCancelled);
-                    cancelledCount = 0;
+                    cancelledReplyCount = 0;
                 }
             }
         }

@@ -40,14 +40,14 @@ public final class JournalGate implements ReplyGate {
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
-        long position = session.replyDependencies().lastWritePosition();
-        return isDiskSpaceReserved(position) || holdsRepliesForFsync()
+        long lastWritePosition = session.replyDependencies().lastWritePosition();
+        return isDiskSpaceReserved(lastWritePosition) || holdsRepliesForFsync()
                 ? fsyncCondition()
-                : repliesAwaitingDiskSpace.newCondition(Long.MAX_VALUE, position, 0);
+                : repliesAwaitingDiskSpace.newCondition(Long.MAX_VALUE, lastWritePosition, 0);
     }
 
-    private boolean isDiskSpaceReserved(long position) {
-        return position <= journal.file().diskReservedPosition() || position > journal.end();
+    private boolean isDiskSpaceReserved(long journalPosition) {
+        return journalPosition <= journal.file().diskReservedPosition() || journalPosition > journal.end();
     }
 
     /// The condition for a reply that is made now; null if it can be sent at once.
@@ -56,8 +56,10 @@ public final class JournalGate implements ReplyGate {
         if (!holdsRepliesForFsync()) {
             return null;
         }
-        long position = journal.end();
-        return isDurableEnough(position) ? null : repliesAwaitingFsync.newCondition(Long.MAX_VALUE, position, 0);
+        long journalEndPosition = journal.end();
+        return isDurableEnough(journalEndPosition)
+                ? null
+                : repliesAwaitingFsync.newCondition(Long.MAX_VALUE, journalEndPosition, 0);
     }
 
     boolean holdsRepliesForFsync() {
@@ -65,9 +67,11 @@ public final class JournalGate implements ReplyGate {
     }
 
     /// Whether the journal, up to this position, is as durable as `appendfsync` requires.
-    boolean isDurableEnough(long position) {
+    boolean isDurableEnough(long journalPosition) {
         // A position after the end belongs to a history that was replaced.
-        return position <= journal.file().durable() || !holdsRepliesForFsync() || position > journal.end();
+        return journalPosition <= journal.file().durable()
+                || !holdsRepliesForFsync()
+                || journalPosition > journal.end();
     }
 
     /// Drops all held replies. Called when this node is not the master any more, because the next master may lack

@@ -30,7 +30,7 @@ public final class Lease {
     }
 
     /// The time since the last message of a master, or since the start.
-    public long sinceLastMessageMs() {
+    public long timeSinceMasterMessageMs() {
         return TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - lastMessageAtNs);
     }
 
@@ -39,17 +39,19 @@ public final class Lease {
     /// @param heardAtNs when the master's message arrived
     /// @param durationMs the duration that the master asks for
     public void renew(long heardAtNs, int durationMs) {
-        long untilNs = heardAtNs + TimeUnit.MILLISECONDS.toNanos(Math.min(durationMs, DURATION_MS_MAX));
-        if (untilNs - expiresAtNs > 0) {
-            expiresAtNs = untilNs;
+        long newExpiryAtNs = heardAtNs + TimeUnit.MILLISECONDS.toNanos(Math.min(durationMs, DURATION_MS_MAX));
+        if (newExpiryAtNs - expiresAtNs > 0) {
+            expiresAtNs = newExpiryAtNs;
         }
     }
 
     /// Waits until the lease has expired. Until then, a master that does not know of a new epoch may still answer
     /// reads.
     void awaitExpiry() {
-        for (long leftNs = expiresAtNs - clock.nowNs(); leftNs > 0; leftNs = expiresAtNs - clock.nowNs()) {
-            clock.parkNs(this, leftNs);
+        for (long remainingNs = expiresAtNs - clock.nowNs();
+                remainingNs > 0;
+                remainingNs = expiresAtNs - clock.nowNs()) {
+            clock.parkNs(this, remainingNs);
         }
     }
 }

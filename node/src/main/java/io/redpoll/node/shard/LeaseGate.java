@@ -12,31 +12,33 @@ import org.jspecify.annotations.Nullable;
 /// be suspended at any moment before. That costs one reading of the clock for each batch of replies that contains a
 /// write. Replies in strict mode need no lease, because replicas confirm each of them. Safe for any thread.
 public final class LeaseGate implements ReplyGate {
-    private final WriteLease lease;
+    private final WriteLease writeLease;
     private final StrictGate strictGate;
     private final HeldReplies heldReplies;
 
     /// Increases whenever the held replies are dropped.
-    private final AtomicLong dropGeneration = new AtomicLong(1);
+    private final AtomicLong heldRepliesGeneration = new AtomicLong(1);
 
     /// @param strictGate decides what a reply waits for before the lease is checked
-    public LeaseGate(WriteLease lease, StrictGate strictGate) {
-        this.lease = lease;
+    public LeaseGate(WriteLease writeLease, StrictGate strictGate) {
+        this.writeLease = writeLease;
         this.strictGate = strictGate;
-        this.heldReplies = new HeldReplies((_, _) -> lease.mayAcknowledgeWrite());
+        this.heldReplies = new HeldReplies((_, _) -> writeLease.mayAcknowledgeWrite());
     }
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
         boolean hasWritten = session.replyDependencies().getAndClearHasWriteReply();
-        var before = strictGate.sendConditionFor(session);
-        return hasWritten && lease.isNeeded() && !isStrict(session) ? withLeaseCondition(before) : before;
+        var strictCondition = strictGate.sendConditionFor(session);
+        return hasWritten && writeLease.isLeaseRequired() && !isStrict(session)
+                ? withLeaseCondition(strictCondition)
+                : strictCondition;
     }
 
     @Override
     public boolean shouldSendToReplicasFirst(Session session) {
         return session.replyDependencies().hasUnsentWriteReply()
-                && strictGate.repliesBeforeReplication()
+                && strictGate.mayReplyBeforeReplicasReceive()
                 && !isStrict(session);
     }
 
@@ -45,11 +47,11 @@ public final class LeaseGate implements ReplyGate {
     }
 
     private @Nullable Condition withLeaseCondition(@Nullable Condition strictCondition) {
-        if (strictCondition == null && lease.mayAcknowledgeWrite()) {
+        if (strictCondition == null && writeLease.mayAcknowledgeWrite()) {
             return null;
         }
-        var renewal = heldReplies.newCondition(dropGeneration.get(), 0, 0);
-        return strictCondition == null ? renewal : new Both(strictCondition, renewal);
+        var renewalCondition = heldReplies.newCondition(heldRepliesGeneration.get(), 0, 0);
+        return strictCondition == null ? renewalCondition : new Both(strictCondition, renewalCondition);
     }
 
     /// Sends the held replies if the lease was renewed.
@@ -59,10 +61,10 @@ public final class LeaseGate implements ReplyGate {
 
     /// Called about once a second, or more often.
     public void releaseOrDropHeldReplies() {
-        if (lease.renewIfDue()) {
+        if (writeLease.renewAndCheckRepliesMayWait()) {
             heldReplies.releaseSafeReplies();
         } else {
-            heldReplies.dropRepliesOfMasterPeriod(dropGeneration.getAndIncrement());
+            heldReplies.dropRepliesOfMasterPeriod(heldRepliesGeneration.getAndIncrement());
         }
     }
 

@@ -4,8 +4,9 @@ package io.redpoll.node.shard;
 ///
 /// @param id empty if only an address is known
 /// @param usesPsync whether the master is a Redis server
-/// @param mayReplaceData whether the master's data may replace any data here, because an operator named this master
-public record Master(String id, String host, int port, boolean usesPsync, boolean mayReplaceData) {
+/// @param mayReplaceReplicaData whether the master's data may replace any data here, because an operator named this
+///     master
+public record Master(String id, String host, int port, boolean usesPsync, boolean mayReplaceReplicaData) {
     /// A master as REPLICAOF names it: by its address.
     public static Master atAddress(String host, int port) {
         return new Master("", host, port, false, true);
@@ -17,16 +18,16 @@ public record Master(String id, String host, int port, boolean usesPsync, boolea
     }
 
     /// A node at another address, with the same permission to replace the data here.
-    public Master movedTo(String otherHost, int otherPort) {
-        return new Master("", otherHost, otherPort, false, mayReplaceData);
+    public Master withAddress(String newHost, int newPort) {
+        return new Master("", newHost, newPort, false, mayReplaceReplicaData);
     }
 
     public Master withId(String nodeId) {
-        return new Master(nodeId, host, port, usesPsync, mayReplaceData);
+        return new Master(nodeId, host, port, usesPsync, mayReplaceReplicaData);
     }
 
     public Master asRedisServer() {
-        return new Master("", host, port, true, mayReplaceData);
+        return new Master("", host, port, true, mayReplaceReplicaData);
     }
 
     /// Whether both masters have the same address. Other fields may differ, because we learn only after connecting

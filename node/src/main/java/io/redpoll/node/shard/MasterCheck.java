@@ -33,14 +33,14 @@ public final class MasterCheck {
 
     private final NodeIdentity identity;
     private final Journal journal;
-    private final LongSupplier keyCount;
+    private final LongSupplier localKeyCount;
     private final boolean isInCluster;
 
-    /// @param keyCount returns the number of keys on this node
-    public MasterCheck(NodeIdentity identity, Journal journal, LongSupplier keyCount, boolean isInCluster) {
+    /// @param localKeyCount returns the number of keys on this node
+    public MasterCheck(NodeIdentity identity, Journal journal, LongSupplier localKeyCount, boolean isInCluster) {
         this.identity = identity;
         this.journal = journal;
-        this.keyCount = keyCount;
+        this.localKeyCount = localKeyCount;
         this.isInCluster = isInCluster;
     }
 
@@ -62,25 +62,25 @@ public final class MasterCheck {
     /// Accepts a master and its epoch, or refuses it.
     ///
     /// @param history the epoch table of the master's journal
-    /// @param mayReplace whether an operator overrides the rules
+    /// @param mayReplaceData whether an operator overrides the rules
     /// @return the reason for refusing the master; null if it is accepted
-    public @Nullable String acceptOrRefusalReason(
-            Welcome welcome, EpochTable history, Master master, boolean mayReplace) throws IOException {
+    public @Nullable String acceptMasterOrGiveRefusal(
+            Welcome welcome, EpochTable history, Master master, boolean mayReplaceData) throws IOException {
         if (welcome.getMasterId().equals(identity.nodeId())) {
             return "it is this node";
         }
         if (welcome.getUpstreamList().contains(identity.nodeId())) {
             return REPLICATION_CYCLE_REASON;
         }
-        if (mayReplace) {
+        if (mayReplaceData) {
             return null;
         }
         if (welcome.getEpoch() < identity.promisedEpoch()) {
             return staleEpochRefusalReason(welcome);
         }
-        var risk = dataLossReason(welcome, history);
-        if (risk != null) {
-            return risk + ". The data here is kept. " + operatorAdvice(master);
+        var dataLossReason = dataLossReason(welcome, history);
+        if (dataLossReason != null) {
+            return dataLossReason + ". The data here is kept. " + operatorAdvice(master);
         }
         identity.joinShard(welcome.getShardId());
         identity.promiseEpoch(welcome.getEpoch(), lastEpochCoordinator(history));
@@ -130,18 +130,18 @@ public final class MasterCheck {
 
     /// Returns why following the master could lose data of this node; null if it cannot.
     private @Nullable String dataLossReason(Welcome welcome, EpochTable history) {
-        long keysHere = keyCount.getAsLong();
-        if (!identity.shardId().isEmpty() && !identity.shardId().equals(welcome.getShardId()) && keysHere > 0) {
+        long localKeys = localKeyCount.getAsLong();
+        if (!identity.shardId().isEmpty() && !identity.shardId().equals(welcome.getShardId()) && localKeys > 0) {
             return "it is of shard " + welcome.getShardId() + ", the data here of shard " + identity.shardId();
         }
-        if (keysHere == 0) {
+        if (localKeys == 0) {
             return null;
         }
         long epoch = journal.epochHistory().epoch();
         // A master that restarted from an old file began its epoch without an election, so a newer epoch alone
         // does not prove that it was elected.
-        boolean isElectedSince =
-                welcome.getEpoch() > epoch && !lastEpochCoordinator(history).endsWith(EpochTables.FROM_SNAPSHOT_SUFFIX);
+        boolean isElectedSince = welcome.getEpoch() > epoch
+                && !lastEpochCoordinator(history).endsWith(EpochTables.RDB_COORDINATOR_SUFFIX);
         long common = commonOffset(history);
         if (common > 0
                 && common < journal.end()
@@ -157,11 +157,11 @@ public final class MasterCheck {
         if (common <= 0 && (welcome.getKeys() == 0 || (epoch > 0 && !isElectedSince))) {
             // Without a common history, offsets cannot be compared.
             return "it has no common history with the %d keys here, perhaps because it lost its data"
-                    .formatted(keysHere);
+                    .formatted(localKeys);
         }
-        boolean backwards =
+        boolean isMasterBehind =
                 welcome.getEpoch() < epoch || (welcome.getEpoch() == epoch && welcome.getStartOffset() < journal.end());
-        if (backwards) {
+        if (isMasterBehind) {
             return "its journal ends at (%d, %d), the one here at (%d, %d): a full resynchronization would lose data"
                     .formatted(welcome.getEpoch(), welcome.getStartOffset(), epoch, journal.end());
         }

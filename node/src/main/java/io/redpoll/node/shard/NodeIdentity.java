@@ -13,17 +13,17 @@ import java.util.random.RandomGenerator;
 public final class NodeIdentity {
     private static final int FORMER_SHARDS_MAX = 16;
 
-    private final Path directory;
+    private final Path dataDirectory;
     private final Disk disk;
     private final boolean startedWithoutShard;
     private volatile NodeState state;
     private volatile String replacedShardId = "";
 
     /// The shards that this node has left by [#adoptShardAndEpoch], since it started or was last a master.
-    private final Set<String> formerShards = new HashSet<>();
+    private final Set<String> formerShardIds = new HashSet<>();
 
-    private NodeIdentity(Path directory, Disk disk, NodeState state) {
-        this.directory = directory;
+    private NodeIdentity(Path dataDirectory, Disk disk, NodeState state) {
+        this.dataDirectory = dataDirectory;
         this.disk = disk;
         this.state = state;
         this.startedWithoutShard = state.shardId().isEmpty();
@@ -69,14 +69,14 @@ public final class NodeIdentity {
     }
 
     /// Makes the node a member of a shard, unless it already is one. A promise made in another shard is discarded.
-    public synchronized void joinShard(String shard) throws IOException {
-        if (state.shardId().equals(shard)) {
+    public synchronized void joinShard(String shardId) throws IOException {
+        if (state.shardId().equals(shardId)) {
             return;
         }
         save(
                 state.shardId().isEmpty()
-                        ? state.withShardId(shard)
-                        : state.withShardId(shard).withPromise(0, ""));
+                        ? state.withShardId(shardId)
+                        : state.withShardId(shardId).withPromise(0, ""));
     }
 
     /// Removes the node from its shard, so that it is like a new node.
@@ -91,31 +91,31 @@ public final class NodeIdentity {
     }
 
     /// Joins the shard and the epoch of a master that an operator has named. Earlier promises do not count.
-    public synchronized void adoptShardAndEpoch(String shard, long epoch, String coordinator) throws IOException {
-        var adopted = state.withShardId(shard).withPromise(epoch, coordinator);
-        if (!state.shardId().equals(shard)) {
+    public synchronized void adoptShardAndEpoch(String shardId, long epoch, String coordinator) throws IOException {
+        var newState = state.withShardId(shardId).withPromise(epoch, coordinator);
+        if (!state.shardId().equals(shardId)) {
             replacedShardId = state.shardId();
-            if (!replacedShardId.isEmpty() && formerShards.size() < FORMER_SHARDS_MAX) {
-                formerShards.add(replacedShardId);
+            if (!replacedShardId.isEmpty() && formerShardIds.size() < FORMER_SHARDS_MAX) {
+                formerShardIds.add(replacedShardId);
             }
         }
-        if (!adopted.equals(state)) {
-            save(adopted);
+        if (!newState.equals(state)) {
+            save(newState);
         }
     }
 
     /// Whether this node has left the shard because of REPLICAOF, and has only copied other masters since.
-    synchronized boolean mayReturnToShard(String shard) {
-        return formerShards.contains(shard) && !shard.equals(state.shardId());
+    synchronized boolean mayReturnToShard(String shardId) {
+        return formerShardIds.contains(shardId) && !shardId.equals(state.shardId());
     }
 
     /// Called when this node becomes a master, because its data is then more than a copy.
     synchronized void forgetFormerShards() {
-        formerShards.clear();
+        formerShardIds.clear();
     }
 
-    private void save(NodeState next) throws IOException {
-        next.save(directory, disk);
-        state = next;
+    private void save(NodeState newState) throws IOException {
+        newState.save(dataDirectory, disk);
+        state = newState;
     }
 }

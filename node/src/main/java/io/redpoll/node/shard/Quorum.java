@@ -29,35 +29,35 @@ public final class Quorum {
         void disconnect(String reason);
     }
 
-    private final List<Member> members = new CopyOnWriteArrayList<>();
-    private volatile Predicate<String> isVoter = nodeId -> true;
-    private volatile int leaseMs;
-    private volatile boolean isStrict;
+    private final List<Member> connectedReplicas = new CopyOnWriteArrayList<>();
+    private volatile Predicate<String> isVoterNodeId = nodeId -> true;
+    private volatile int requestedLeaseMs;
+    private volatile boolean isStrictMode;
 
     /// When a client last began to wait for acknowledgements.
     private volatile long lastAckWaitAtNs;
 
     /// Adds a replica. If it has reconnected, the new connection replaces the old one.
     public void add(Member member) {
-        for (var other : members) {
+        for (var other : connectedReplicas) {
             if (other.nodeId().equals(member.nodeId())) {
                 other.disconnect("the replica has connected again");
             }
         }
-        members.add(member);
+        connectedReplicas.add(member);
     }
 
     public void remove(Member member) {
-        members.remove(member);
+        connectedReplicas.remove(member);
     }
 
     /// Sets the rule that decides, by node ID, which nodes take part in elections of this shard.
-    public void setVoterRule(Predicate<String> rule) {
-        isVoter = rule;
+    public void setVoterRule(Predicate<String> isVoterId) {
+        isVoterNodeId = isVoterId;
     }
 
     private boolean isVoter(Member member) {
-        return member.isOnline() && isVoter.test(member.nodeId());
+        return member.isOnline() && isVoterNodeId.test(member.nodeId());
     }
 
     private static long ackedPosition(Member member, Durability durability) {
@@ -68,19 +68,19 @@ public final class Quorum {
     /// How many voters have the journal up to a position.
     int countVotersWithPosition(long position, Durability durability) {
         int count = 0;
-        for (var member : members) {
-            long end = ackedPosition(member, durability);
-            count += end > 0 && end >= position && isVoter(member) ? 1 : 0;
+        for (var member : connectedReplicas) {
+            long ackedEndPosition = ackedPosition(member, durability);
+            count += ackedEndPosition > 0 && ackedEndPosition >= position && isVoter(member) ? 1 : 0;
         }
         return count;
     }
 
     /// The IDs of the replicas, voters or not, that have the journal up to a position, and have said so in answer
-    /// to a message that was sent at `atNs` or later. The replica may have deleted its data since an older one.
-    List<String> replicasThatAckedSince(long atNs, long position, Durability durability) {
-        return members.stream()
+    /// to a message that was sent at `sinceNs` or later. The replica may have deleted its data since an older one.
+    List<String> replicasThatAckedSince(long sinceNs, long position, Durability durability) {
+        return connectedReplicas.stream()
                 .filter(member -> member.isOnline()
-                        && member.progress().confirmedAtNs() - atNs >= 0
+                        && member.progress().masterConfirmedAsOfNs() - sinceNs >= 0
                         && ackedPosition(member, durability) >= position)
                 .map(Member::nodeId)
                 .toList();
@@ -98,10 +98,10 @@ public final class Quorum {
 
     private int countAnsweringMembers(long sinceNs, StrictConfig config, Predicate<Member> filter) {
         int count = 0;
-        for (var member : members) {
-            boolean answers =
+        for (var member : connectedReplicas) {
+            boolean hasAnswered =
                     member.progress().lastHeardAtNs() - sinceNs >= 0 && ackedPosition(member, config.durability()) > 0;
-            count += answers && filter.test(member) ? 1 : 0;
+            count += hasAnswered && filter.test(member) ? 1 : 0;
         }
         return count;
     }
@@ -109,8 +109,8 @@ public final class Quorum {
     /// Whether at least `votersMin` voters have confirmed that they still followed this node at `atNs` or later.
     boolean isConfirmedByVoters(long atNs, int votersMin) {
         int count = 0;
-        for (var member : members) {
-            count += member.progress().confirmedAtNs() - atNs >= 0 && isVoter(member) ? 1 : 0;
+        for (var member : connectedReplicas) {
+            count += member.progress().masterConfirmedAsOfNs() - atNs >= 0 && isVoter(member) ? 1 : 0;
         }
         return count >= votersMin;
     }
@@ -119,39 +119,39 @@ public final class Quorum {
     ///
     /// @param atNs the current time
     public void requestConfirmations(long atNs) {
-        for (var member : members) {
+        for (var member : connectedReplicas) {
             member.requestConfirmation(atNs);
         }
     }
 
     /// The lease that is requested from replicas, in milliseconds; 0 for none.
-    public int leaseMs() {
-        return leaseMs;
+    public int requestedLeaseMs() {
+        return requestedLeaseMs;
     }
 
-    void setLeaseMs(int milliseconds) {
-        leaseMs = milliseconds;
+    void setRequestedLeaseMs(int durationMs) {
+        requestedLeaseMs = durationMs;
     }
 
     /// Makes the replicas acknowledge what they have, and their next messages, at once.
     public void requestImmediateAcks(long nowNs) {
-        boolean wasAwaited = needsImmediateAcks(nowNs);
+        boolean wereAcksImmediate = needsImmediateAcks(nowNs);
         lastAckWaitAtNs = nowNs;
-        if (!wasAwaited) {
+        if (!wereAcksImmediate) {
             requestConfirmations(nowNs);
         }
     }
 
     /// Whether replies wait for the replicas, which must then acknowledge each message at once.
     boolean needsImmediateAcks(long nowNs) {
-        return isStrict || Math.abs(nowNs - lastAckWaitAtNs) < IMMEDIATE_ACKS_PERIOD_NS;
+        return isStrictMode || Math.abs(nowNs - lastAckWaitAtNs) < IMMEDIATE_ACKS_PERIOD_NS;
     }
 
     boolean hasNoReplicas() {
-        return members.isEmpty();
+        return connectedReplicas.isEmpty();
     }
 
     void setStrict(boolean isEnabled) {
-        isStrict = isEnabled;
+        isStrictMode = isEnabled;
     }
 }

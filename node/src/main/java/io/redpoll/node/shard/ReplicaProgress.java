@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// that time. Safe for any thread.
 public final class ReplicaProgress {
     /// Subtracted from the current time to get an initial time that is earlier than anything a client waits for.
-    private static final long DISTANT_PAST_NS = TimeUnit.HOURS.toNanos(1);
+    private static final long AGE_MEANING_NEVER_NS = TimeUnit.HOURS.toNanos(1);
 
     private volatile long receivedPosition;
     private volatile long durablePosition;
@@ -20,7 +20,7 @@ public final class ReplicaProgress {
     private volatile long lastHeardAtNs;
 
     /// The send time of the last message that the replica has acknowledged.
-    private volatile long confirmedAtNs;
+    private volatile long masterConfirmedAsOfNs;
 
     /// The send time of the last message that needs an acknowledgement.
     private volatile long ackRequestSentAtNs;
@@ -30,9 +30,9 @@ public final class ReplicaProgress {
 
     public ReplicaProgress(long nowNs) {
         lastHeardAtNs = nowNs;
-        confirmedAtNs = nowNs - DISTANT_PAST_NS;
-        ackRequestSentAtNs = confirmedAtNs;
-        confirmationWantedAtNs = new AtomicLong(confirmedAtNs);
+        masterConfirmedAsOfNs = nowNs - AGE_MEANING_NEVER_NS;
+        ackRequestSentAtNs = masterConfirmedAsOfNs;
+        confirmationWantedAtNs = new AtomicLong(masterConfirmedAsOfNs);
     }
 
     /// The journal position up to which the replica has acknowledged all records.
@@ -54,29 +54,29 @@ public final class ReplicaProgress {
     }
 
     /// Counts the replica as connected, without an acknowledgement.
-    public void markHeard(long nowNs) {
+    public void noteMessageReceived(long nowNs) {
         lastHeardAtNs = nowNs;
     }
 
     /// A time at which the replica still recognized this node as its master.
-    public long confirmedAtNs() {
-        return confirmedAtNs;
+    public long masterConfirmedAsOfNs() {
+        return masterConfirmedAsOfNs;
     }
 
     /// Called when the replica continues from a position that both journals have.
-    public void onResumed(long position) {
+    public void onPartialSync(long position) {
         receivedPosition = position;
     }
 
     /// Requests an acknowledgement of a message that is sent after this time.
-    public void requestConfirmation(long atNs) {
-        confirmationWantedAtNs.accumulateAndGet(atNs, (known, asked) -> asked - known > 0 ? asked : known);
+    public void requestConfirmation(long asOfNs) {
+        confirmationWantedAtNs.accumulateAndGet(asOfNs, (known, asked) -> asked - known > 0 ? asked : known);
     }
 
     /// Whether a message must be sent now to get an acknowledgement. Only one such message is in flight at a time; the
     /// next message covers all confirmations that were requested meanwhile.
     public boolean isConfirmationDue() {
-        return confirmationWantedAtNs.get() - ackRequestSentAtNs > 0 && confirmedAtNs - ackRequestSentAtNs >= 0;
+        return confirmationWantedAtNs.get() - ackRequestSentAtNs > 0 && masterConfirmedAsOfNs - ackRequestSentAtNs >= 0;
     }
 
     /// Called before sending a message that the replica will acknowledge.
@@ -92,7 +92,7 @@ public final class ReplicaProgress {
         }
         lastHeardAtNs = nowNs;
         if (ack.getSentAtNs() != 0) {
-            confirmedAtNs = ack.getSentAtNs();
+            masterConfirmedAsOfNs = ack.getSentAtNs();
         }
     }
 }

@@ -16,10 +16,10 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
     /// @param isFullSync whether a full resynchronization follows, which replaces the rest
     /// @param isDataUnusable whether the data here is already known to need a full resynchronization
     /// @return false if the writes are still in the data, and no file keeps them
-    boolean rollBackTo(long commonOffset, boolean isFullSync, boolean isDataUnusable)
+    boolean tryRollBackTo(long commonOffset, boolean isFullSync, boolean isDataUnusable)
             throws IOException, InterruptedException {
-        long end = journal.end();
-        if (commonOffset >= end
+        long journalEndOffset = journal.end();
+        if (commonOffset >= journalEndOffset
                 || journal.epochHistory().epochStarts().isEmpty()
                 || (isFullSync && node.keyCount() == 0)) {
             return true;
@@ -38,9 +38,9 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
                 Level.WARNING,
                 "{0} bytes of writes after position {1} never reached the new master, {2}, and are lost: no file keeps"
                         + " them, and the next full resynchronization removes them",
-                new Object[] {Long.toString(end - commonOffset), Long.toString(commonOffset), master});
+                new Object[] {Long.toString(journalEndOffset - commonOffset), Long.toString(commonOffset), master});
         if (!isDataUnusable) {
-            node.countLostBytes(end - commonOffset);
+            node.countLostBytes(journalEndOffset - commonOffset);
         }
         return false;
     }

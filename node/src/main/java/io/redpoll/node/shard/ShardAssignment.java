@@ -16,34 +16,34 @@ import org.jspecify.annotations.Nullable;
 public final class ShardAssignment {
     private static final Logger LOG = Logger.getLogger(ShardAssignment.class.getName());
 
-    private final ShardRole role;
-    private final ShardRole.Effects effects;
+    private final ShardRole shardRole;
+    private final ShardRole.Effects roleEffects;
     private final NodeIdentity identity;
     private final Master selfAsMaster;
 
     /// Whether this node is configured for a cluster, but is missing from the cluster map.
-    private boolean isMissingFromMap;
+    private boolean isMissingFromClusterMap;
 
-    public ShardAssignment(ShardRole role, ShardRole.Effects effects) {
-        this.role = role;
-        this.effects = effects;
-        this.identity = role.identity();
-        this.selfAsMaster = role.selfAsMaster();
+    public ShardAssignment(ShardRole shardRole, ShardRole.Effects roleEffects) {
+        this.shardRole = shardRole;
+        this.roleEffects = roleEffects;
+        this.identity = shardRole.identity();
+        this.selfAsMaster = shardRole.selfAsMaster();
     }
 
     /// Switches this node to the shard and the master that the map names, if they have changed.
-    public void apply(SlotMap map) {
+    public void applyClusterMap(SlotMap map) {
         var shard = map.shardOfNode(identity.nodeId());
         if (shard == null) {
             warnOnceMissingFromMap(map);
             return;
         }
-        if (isMissingFromMap) {
-            isMissingFromMap = false;
+        if (isMissingFromClusterMap) {
+            isMissingFromClusterMap = false;
             LOG.log(Level.INFO, "This node is in the cluster map now, as a node of {0}", shard.getName());
         }
         try {
-            apply(map, shard);
+            applyShardEntry(map, shard);
         } catch (IOException e) {
             LOG.log(
                     Level.SEVERE,
@@ -53,66 +53,67 @@ public final class ShardAssignment {
         }
     }
 
-    private void apply(SlotMap map, ShardEntry shard) throws IOException {
-        if (role.belongsToOtherShard(shard.getId()) && (effects.keyCount() == 0 || isFirstMasterOf(shard))) {
+    private void applyShardEntry(SlotMap map, ShardEntry shard) throws IOException {
+        if (shardRole.belongsToOtherShard(shard.getId()) && (roleEffects.keyCount() == 0 || isFirstMasterOf(shard))) {
             changeShard(shard);
         }
-        role.joinShardIfUnassigned(shard.getId());
+        shardRole.joinShardIfUnassigned(shard.getId());
         var master = map.masterOf(shard);
         if (master == null || master.getId().equals(identity.nodeId())) {
             becomeMasterIfAlone(map);
             return;
         }
-        var target = Master.withIdAndAddress(master.getId(), master.getHost(), master.getPeerPort());
-        if (role.belongsToOtherShard(shard.getId()) && isRedundantReplicaOf(map.shard(identity.shardId()))) {
-            role.followAssignedMaster(target.allowingDataReplacement());
+        var assignedMaster = Master.withIdAndAddress(master.getId(), master.getHost(), master.getPeerPort());
+        if (shardRole.belongsToOtherShard(shard.getId()) && isRedundantReplicaOf(map.shard(identity.shardId()))) {
+            shardRole.followAssignedMaster(assignedMaster.allowingDataReplacement());
             return;
         }
-        var refusal = role.followRefusalReason(shard.getId(), shard.getEpoch(), target);
-        if (refusal == null) {
+        var refusalReason = shardRole.followRefusalReason(shard.getId(), shard.getEpoch(), assignedMaster);
+        if (refusalReason == null) {
             boolean hasFormerData =
-                    effects.keyCount() > 0 && isRedundantReplicaOf(map.shard(role.formerShardOfJournal()));
-            role.followAssignedMaster(hasFormerData ? target.allowingDataReplacement() : target);
+                    roleEffects.keyCount() > 0 && isRedundantReplicaOf(map.shard(shardRole.formerShardOfJournal()));
+            shardRole.followAssignedMaster(hasFormerData ? assignedMaster.allowingDataReplacement() : assignedMaster);
         } else {
-            LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {target, refusal
+            LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {
+                assignedMaster, refusalReason
             });
         }
     }
 
     /// Makes this node the master without an election, if it has all slots and has never met another node.
     private void becomeMasterIfAlone(SlotMap map) throws IOException {
-        if (map.version() == 0 && map.assignedSlotCount() == HashSlot.COUNT && !role.isMaster()) {
-            role.becomeMaster(
-                    role.nextEpoch(),
-                    EpochTables.coordinatorWithShardId(role.newCoordinatorNameForSelf(), identity.shardId()));
+        if (map.version() == 0 && map.assignedSlotCount() == HashSlot.COUNT && !shardRole.isMaster()) {
+            shardRole.becomeMaster(
+                    shardRole.nextEpoch(),
+                    EpochTables.coordinatorWithShardId(shardRole.newCoordinatorNameForSelf(), identity.shardId()));
         }
     }
 
     /// Whether the shard was created for this node, so that the keys here are its only data. The sentinels may
     /// already have taken over the epoch in which this node is the master.
     private boolean isFirstMasterOf(ShardEntry shard) {
-        return shard.getMaster().equals(identity.nodeId()) && (shard.getEpoch() == 0 || role.isMaster());
+        return shard.getMaster().equals(identity.nodeId()) && (shard.getEpoch() == 0 || shardRole.isMaster());
     }
 
     /// Moves this node to another shard if it has no data, or is that shard's first master. The journal belongs
     /// to the former shard until this node is the master or has the new master's data. Until then, this node does
     /// not count as caught up, even after a restart.
-    private void changeShard(ShardEntry next) throws IOException {
-        boolean keepsKeys = isFirstMasterOf(next);
-        if (role.isMaster()) {
-            role.stepDown("the cluster map has this node in " + next.getName());
+    private void changeShard(ShardEntry newShard) throws IOException {
+        boolean keepsKeys = isFirstMasterOf(newShard);
+        if (shardRole.isMaster()) {
+            shardRole.stepDown("the cluster map has this node in " + newShard.getName());
         }
-        effects.stopFollowing();
-        if (keepsKeys || effects.keyCount() == 0) { // checked again after the last write has ended
-            identity.joinShard(next.getId());
-            effects.setHasCompleteCopy(false);
+        roleEffects.stopFollowing();
+        if (keepsKeys || roleEffects.keyCount() == 0) { // checked again after the last write has ended
+            identity.joinShard(newShard.getId());
+            roleEffects.setHasCompleteCopy(false);
         }
     }
 
     /// Whether this node was a replica in a shard that has a master. If so, its data is only a copy and may be replaced
     /// by that of another shard. If the former shard is not in the map, the data here may be the last copy.
     private boolean isRedundantReplicaOf(@Nullable ShardEntry formerShard) {
-        return !role.isMaster() && formerShard != null && formerShard.getEpoch() > 0;
+        return !shardRole.isMaster() && formerShard != null && formerShard.getEpoch() > 0;
     }
 
     /// Whether the map does not tell who is the master of this node's shard: either it names this node, which is
@@ -140,19 +141,19 @@ public final class ShardAssignment {
     }
 
     private void warnOnceMissingFromMap(SlotMap map) {
-        if (isMissingFromMap || map.nodes().isEmpty()) {
+        if (isMissingFromClusterMap || map.nodes().isEmpty()) {
             return;
         }
-        isMissingFromMap = true;
-        var former = map.nodes().stream()
+        isMissingFromClusterMap = true;
+        var nodeAtOwnAddress = map.nodes().stream()
                 .filter(other -> hasAddress(other, selfAsMaster))
                 .findFirst();
-        if (former.isPresent()) {
+        if (nodeAtOwnAddress.isPresent()) {
             LOG.log(
                     Level.WARNING,
                     "The cluster map has node {0} at this address, not {1}, which has a new data directory. The"
                             + " sentinels make this node a replica once they consider the former one down",
-                    new Object[] {former.get().getId(), identity.nodeId()});
+                    new Object[] {nodeAtOwnAddress.get().getId(), identity.nodeId()});
         } else {
             LOG.log(
                     Level.WARNING,
@@ -161,7 +162,7 @@ public final class ShardAssignment {
         }
     }
 
-    private static boolean hasAddress(NodeEntry other, Master self) {
-        return other.getHost().equals(self.host()) && other.getPort() == self.port();
+    private static boolean hasAddress(NodeEntry nodeEntry, Master self) {
+        return nodeEntry.getHost().equals(self.host()) && nodeEntry.getPort() == self.port();
     }
 }

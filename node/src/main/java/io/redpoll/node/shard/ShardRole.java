@@ -57,7 +57,7 @@ public final class ShardRole {
         /// Whether the data here is a complete state of the shard, even if it is old, and stays available.
         boolean hasCompleteCopy();
 
-        void setHasCompleteCopy(boolean isCaughtUp);
+        void setHasCompleteCopy(boolean hasCompleteCopy);
 
         /// Holds back the commands of clients, because the master is unknown.
         void holdCommands();
@@ -82,8 +82,8 @@ public final class ShardRole {
         void beforeEpochBegins(long epoch) throws IOException;
 
         /// Runs a change of the journal that holds no slot lock. No snapshot begins meanwhile.
-        default void runBetweenSnapshots(Runnable change) {
-            change.run();
+        default void runBetweenSnapshots(Runnable task) {
+            task.run();
         }
 
         /// Called when the first record of the epoch is in the journal. No client is served yet.
@@ -105,43 +105,43 @@ public final class ShardRole {
         void startFollowing(Master master) throws IOException;
     }
 
-    private final Effects effects;
+    private final Effects roleEffects;
     private final MasterState masterState;
     private final NodeIdentity identity;
     private final Master selfAsMaster;
     private final Journal journal;
     private final ServingState servingState;
     private final StrictAgreement strictAgreement;
-    private final Lease lease;
+    private final Lease leaseGrantedToMaster;
     private final RandomGenerator random;
 
     /// Distinguishes this process from an earlier one with the same directory.
-    private final long incarnation;
+    private final long processIncarnationId;
 
     private long masterPeriodCount;
 
     /// @param selfAsMaster the id and address under which other nodes would follow this node
-    /// @param lease the lease that this node grants to its master
+    /// @param leaseGrantedToMaster the lease that this node grants to its master
     public ShardRole(
-            Effects effects,
+            Effects roleEffects,
             MasterState masterState,
             NodeIdentity identity,
             Master selfAsMaster,
             Journal journal,
             ServingState servingState,
             StrictAgreement strictAgreement,
-            Lease lease,
+            Lease leaseGrantedToMaster,
             RandomGenerator random) {
-        this.effects = effects;
+        this.roleEffects = roleEffects;
         this.masterState = masterState;
         this.identity = identity;
         this.selfAsMaster = selfAsMaster;
         this.journal = journal;
         this.servingState = servingState;
         this.strictAgreement = strictAgreement;
-        this.lease = lease;
+        this.leaseGrantedToMaster = leaseGrantedToMaster;
         this.random = random;
-        this.incarnation = random.nextLong();
+        this.processIncarnationId = random.nextLong();
         servingState.addRestrictions(ServingState.REPLICA);
     }
 
@@ -193,34 +193,34 @@ public final class ShardRole {
     /// Promises an epoch: from now on, older ones are refused. The promise is on disk before the reply, and no
     /// write of an older epoch is accepted or applied after it.
     public PromiseReply promiseEpoch(PromiseRequest request) throws IOException {
-        var refusal = promiseRefusalReason(request);
-        if (refusal == null && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
-            effects.holdCommands();
+        var refusalReason = promiseRefusalReason(request);
+        if (refusalReason == null && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
+            roleEffects.holdCommands();
             if (isMaster()) {
                 stepDown("epoch " + request.getEpoch() + " was promised");
             }
-            effects.stopFollowing();
-            refusal = promiseRefusalReason(request);
-            if (refusal == null) {
+            roleEffects.stopFollowing();
+            refusalReason = promiseRefusalReason(request);
+            if (refusalReason == null) {
                 grantPromise(request);
             }
-            effects.onEpochPromised();
+            roleEffects.onEpochPromised();
         }
         return PromiseReply.newBuilder()
-                .setGranted(refusal == null)
-                .setReason(refusal == null ? "" : refusal)
+                .setGranted(refusalReason == null)
+                .setReason(refusalReason == null ? "" : refusalReason)
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(EpochTables.endPosition(journal))
-                .setCaughtUp(effects.hasCompleteCopy())
+                .setCaughtUp(roleEffects.hasCompleteCopy())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
-                .setIncarnation(incarnation)
-                .setKeys(effects.keyCount())
+                .setIncarnation(processIncarnationId)
+                .setKeys(roleEffects.keyCount())
                 .build();
     }
 
     private void grantPromise(PromiseRequest request) throws IOException {
-        lease.awaitExpiry();
+        leaseGrantedToMaster.awaitExpiry();
         joinShardIfUnassigned(request.getShardId());
         identity.promiseEpoch(request.getEpoch(), request.getCoordinator());
         LOG.log(
@@ -239,9 +239,10 @@ public final class ShardRole {
         if (belongsToOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }
-        long known = Math.max(identity.promisedEpoch(), journal.epochHistory().epoch());
-        if (request.getEpoch() <= known && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
-            return "epoch " + known + " is known";
+        long highestKnownEpoch =
+                Math.max(identity.promisedEpoch(), journal.epochHistory().epoch());
+        if (request.getEpoch() <= highestKnownEpoch && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
+            return "epoch " + highestKnownEpoch + " is known";
         }
         return null;
     }
@@ -250,36 +251,36 @@ public final class ShardRole {
         return epoch == identity.promisedEpoch() && coordinator.equals(identity.coordinator());
     }
 
-    boolean belongsToOtherShard(String shard) {
-        return !shard.isEmpty() && !identity.shardId().isEmpty() && !shard.equals(identity.shardId());
+    boolean belongsToOtherShard(String shardId) {
+        return !shardId.isEmpty() && !identity.shardId().isEmpty() && !shardId.equals(identity.shardId());
     }
 
-    void joinShardIfUnassigned(String shard) throws IOException {
-        if (!shard.isEmpty() && identity.shardId().isEmpty()) {
-            identity.joinShard(shard);
+    void joinShardIfUnassigned(String shardId) throws IOException {
+        if (!shardId.isEmpty() && identity.shardId().isEmpty()) {
+            identity.joinShard(shardId);
         }
     }
 
     /// Makes this node the master, if it has promised the epoch to the requesting coordinator and its data has not
     /// changed since that promise.
     public LeadReply becomeMaster(LeadRequest request) throws IOException {
-        var refusal = promotionRefusalReason(request);
-        if (refusal == null && !isMasterInEpoch(request.getEpoch())) {
-            effects.stopFollowing();
-            refusal = promotionRefusalReason(request);
+        var refusalReason = promotionRefusalReason(request);
+        if (refusalReason == null && !isMasterInEpoch(request.getEpoch())) {
+            roleEffects.stopFollowing();
+            refusalReason = promotionRefusalReason(request);
         }
-        if (refusal == null && !isMasterInEpoch(request.getEpoch())) {
+        if (refusalReason == null && !isMasterInEpoch(request.getEpoch())) {
             strictAgreement.applyRequest(AgreeRequest.newBuilder()
                     .setStrictReplicas(request.getStrictReplicas())
                     .addAllNodes(request.getNodesList())
                     .setVotersVersion(request.getVotersVersion())
                     .build());
-            effects.onElected();
+            roleEffects.onElected();
             beginEpochAsMaster(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()
-                .setPromoted(refusal == null)
-                .setReason(refusal == null ? "" : refusal)
+                .setPromoted(refusalReason == null)
+                .setReason(refusalReason == null ? "" : refusalReason)
                 .setPosition(EpochTables.endPosition(journal))
                 .build();
     }
@@ -299,13 +300,13 @@ public final class ShardRole {
         }
         // The coordinator chose this node because of the journal position in its promise. After a restart, part of that
         // journal may be missing.
-        if (request.getIncarnation() != incarnation) {
+        if (request.getIncarnation() != processIncarnationId) {
             return "this node has restarted since it promised epoch " + request.getEpoch();
         }
         if (!request.getPosition().equals(EpochTables.endPosition(journal))) {
             return "the data has changed since this node promised epoch " + request.getEpoch();
         }
-        if (effects.isInFullSync()) {
+        if (roleEffects.isInFullSync()) {
             return "in the middle of a full resynchronization";
         }
         // Its final snapshot may lack the last writes, but it would be the master after its restart.
@@ -321,24 +322,24 @@ public final class ShardRole {
 
     private void beginEpochAsMaster(long epoch, String coordinator) throws IOException {
         if (identity.shardId().isEmpty()) {
-            var id = new byte[SHARD_ID_BYTES];
-            random.nextBytes(id);
-            identity.joinShard(HexFormat.of().formatHex(id));
+            var shardIdBytes = new byte[SHARD_ID_BYTES];
+            random.nextBytes(shardIdBytes);
+            identity.joinShard(HexFormat.of().formatHex(shardIdBytes));
         }
         identity.promiseEpoch(epoch, coordinator);
         identity.forgetFormerShards();
-        effects.beforeEpochBegins(epoch);
+        roleEffects.beforeEpochBegins(epoch);
         // No other thread writes, because the restriction is still set.
-        effects.runBetweenSnapshots(() -> journal.beginEpoch(epoch, coordinator));
-        effects.onEpochBegun();
+        roleEffects.runBetweenSnapshots(() -> journal.beginEpoch(epoch, coordinator));
+        roleEffects.onEpochBegun();
         masterState.setEpoch(epoch);
-        effects.setHasCompleteCopy(true);
+        roleEffects.setHasCompleteCopy(true);
         if (!isMaster()) {
             servingState.setMasterGeneration(++masterPeriodCount);
         }
         masterState.setMaster(true);
         servingState.liftRestrictions(ServingState.REPLICA | ServingState.STALE_REPLICA);
-        effects.onBecameMaster();
+        roleEffects.onBecameMaster();
         LOG.log(Level.INFO, "MASTER MODE enabled: master in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
         });
@@ -359,10 +360,10 @@ public final class ShardRole {
         masterState.setMaster(false);
         servingState.addRestrictions(ServingState.REPLICA);
         servingState.liftRestrictions(ServingState.TOO_FEW_REPLICAS | ServingState.NO_QUORUM);
-        effects.awaitWritesInProgress();
-        long ended = servingState.masterGeneration();
+        roleEffects.awaitWritesInProgress();
+        long endedMasterPeriod = servingState.masterGeneration();
         servingState.setMasterGeneration(0);
-        effects.onMasterPeriodEnded(ended, reason);
+        roleEffects.onMasterPeriodEnded(endedMasterPeriod, reason);
         LOG.log(Level.INFO, "Stepped down as master at journal position {0}: {1}", new Object[] {
             Long.toString(journal.end()), reason
         });
@@ -370,58 +371,59 @@ public final class ShardRole {
 
     /// Steps down if a replica's `Hello` shows that it has promised an epoch newer than the one in which this node
     /// is the master.
-    public void stepDownIfSuperseded(Hello hello) {
-        if (isMaster() && isSupersededBy(hello)) {
-            effects.holdCommands();
-            stepDown("a replica has promised epoch " + hello.getPromisedEpoch());
+    public void stepDownIfSuperseded(Hello replicaHello) {
+        if (isMaster() && isSupersededBy(replicaHello)) {
+            roleEffects.holdCommands();
+            stepDown("a replica has promised epoch " + replicaHello.getPromisedEpoch());
         }
     }
 
     /// Whether [#stepDownIfSuperseded(Hello)] would make this node step down.
-    public boolean isSupersededBy(Hello hello) {
-        return hello.getShardId().equals(identity.shardId())
-                && hello.getPromisedEpoch() > masterEpoch()
-                && Epochs.isPlausible(hello.getPromisedEpoch());
+    public boolean isSupersededBy(Hello replicaHello) {
+        return replicaHello.getShardId().equals(identity.shardId())
+                && replicaHello.getPromisedEpoch() > masterEpoch()
+                && Epochs.isPlausible(replicaHello.getPromisedEpoch());
     }
 
     /// Follows a master, unless its epoch is older than the epoch that this node has promised.
     public FollowReply follow(FollowRequest request) throws IOException {
-        var target = Master.withIdAndAddress(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
-        var refusal = followRefusalReason(request.getShardId(), request.getEpoch(), target);
+        var newMaster =
+                Master.withIdAndAddress(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
+        var refusalReason = followRefusalReason(request.getShardId(), request.getEpoch(), newMaster);
         if (isMasterInEpoch(request.getEpoch())
                 && identity.isLastEpochSelfPromoted()
                 && !belongsToOtherShard(request.getShardId())
-                && !target.id().equals(identity.nodeId())) {
+                && !newMaster.id().equals(identity.nodeId())) {
             resolveEpochConflict();
         }
         // Connect even to the master of an older epoch: it learns of the promise from this node's Hello, and steps
         // down. Otherwise a failed election would leave this node without a master forever.
         boolean mayContactOldMaster =
-                !isMaster() && !effects.isFollowing() && !belongsToOtherShard(request.getShardId());
-        if (refusal == null || (mayContactOldMaster && request.getEpoch() < identity.promisedEpoch())) {
-            followAssignedMaster(target);
+                !isMaster() && !roleEffects.isFollowing() && !belongsToOtherShard(request.getShardId());
+        if (refusalReason == null || (mayContactOldMaster && request.getEpoch() < identity.promisedEpoch())) {
+            followAssignedMaster(newMaster);
         }
         return FollowReply.newBuilder()
-                .setFollowing(refusal == null)
-                .setReason(refusal == null ? "" : refusal)
+                .setFollowing(refusalReason == null)
+                .setReason(refusalReason == null ? "" : refusalReason)
                 .build();
     }
 
     /// Follows a master that the sentinels or the cluster map have named.
     public void followAssignedMaster(Master master) throws IOException {
-        effects.onMasterAssigned(master);
+        roleEffects.onMasterAssigned(master);
         follow(master);
     }
 
     /// Follows a master, whatever this node did before.
     public void follow(Master master) throws IOException {
-        if (effects.tryKeepLink(master)) {
+        if (roleEffects.tryKeepLink(master)) {
             return;
         }
         if (isMaster()) {
             stepDown("this node is to follow " + master);
         }
-        effects.startFollowing(master);
+        roleEffects.startFollowing(master);
     }
 
     /// Called if this node has begun an epoch by itself that the sentinels had given to another node. They can tell
@@ -433,14 +435,14 @@ public final class ShardRole {
 
     /// The reason why this node must not follow a master; null if it may.
     @Nullable
-    String followRefusalReason(String shard, long epoch, Master target) {
-        if (target.id().equals(identity.nodeId())) {
+    String followRefusalReason(String shardId, long epoch, Master newMaster) {
+        if (newMaster.id().equals(identity.nodeId())) {
             return "that is this node";
         }
-        if (selfAsMaster.hasSameAddress(target)) {
+        if (selfAsMaster.hasSameAddress(newMaster)) {
             return "that node no longer exists, and this one has its address; the shard needs another master";
         }
-        if (belongsToOtherShard(shard) && effects.keyCount() > 0) {
+        if (belongsToOtherShard(shardId) && roleEffects.keyCount() > 0) {
             return "this node has data of shard " + identity.shardId();
         }
         if (epoch < identity.promisedEpoch()) {

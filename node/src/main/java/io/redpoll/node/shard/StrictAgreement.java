@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// Nothing here is on disk, because a master that restarts needs an election, which tells it the current voters.
 public final class StrictAgreement {
     /// Stands for a `k` of 0, with which a single node can win an election. No number of replicas is enough for that.
-    private static final int UNLIMITED = Integer.MAX_VALUE;
+    private static final int UNLIMITED_ACK_COUNT = Integer.MAX_VALUE;
 
     /// The end of the journal at some time after the last change of the request or of the configuration.
-    private record Barrier(long position, long atNs) {}
+    private record Barrier(long journalPosition, long createdAtNs) {}
 
     private final Quorum quorum;
     private final Journal journal;
@@ -40,9 +40,9 @@ public final class StrictAgreement {
 
     /// The highest `k` that elections may rely on: the stored one, or one that this master has reported since. The
     /// sentinels can commit a report at any time until the version changes.
-    private volatile int ackCountAssumedByElections = UNLIMITED;
+    private volatile int ackCountAssumedByElections = UNLIMITED_ACK_COUNT;
 
-    private @Nullable Barrier barrier;
+    private @Nullable Barrier agreementBarrier;
 
     /// @param hasSentinels whether there are sentinels, which could elect another master even if they do not reach this
     ///     node
@@ -55,8 +55,8 @@ public final class StrictAgreement {
 
     /// The configured `k`; 0 if replies do not wait for replicas.
     public int configuredAckCount() {
-        var settings = config;
-        return settings.isStrict() ? settings.requiredReplicas() : 0;
+        var strictConfig = config;
+        return strictConfig.isStrict() ? strictConfig.requiredReplicas() : 0;
     }
 
     /// The version of the voters that this master obeys.
@@ -66,26 +66,26 @@ public final class StrictAgreement {
 
     /// Whether replies need not wait for the sentinels.
     public boolean isAgreementReached() {
-        int replicas = configuredAckCount();
-        return replicas == 0 || isAckCountSafeForElections(replicas);
+        int ackCount = configuredAckCount();
+        return ackCount == 0 || isAckCountSafeForElections(ackCount);
     }
 
     /// Whether every election finds a write that this many counted replicas have.
-    boolean isAckCountSafeForElections(int replicas) {
-        return replicas >= ackCountAssumedByElections || !hasSentinels.getAsBoolean();
+    boolean isAckCountSafeForElections(int ackCount) {
+        return ackCount >= ackCountAssumedByElections || !hasSentinels.getAsBoolean();
     }
 
     /// Whether the acknowledgements of a replica count.
     public boolean countsAcksFrom(String nodeId) {
-        var nodes = countedReplicaIds;
-        return nodes.isEmpty() || nodes.contains(nodeId) || !hasSentinels.getAsBoolean();
+        var replicaIds = countedReplicaIds;
+        return replicaIds.isEmpty() || replicaIds.contains(nodeId) || !hasSentinels.getAsBoolean();
     }
 
     /// Applies the configuration. Called by [StrictGate], once it holds replies by that configuration.
-    synchronized void configure(StrictConfig next) {
-        if (!next.equals(config)) {
-            config = next;
-            barrier = null;
+    synchronized void configure(StrictConfig newConfig) {
+        if (!newConfig.equals(config)) {
+            config = newConfig;
+            agreementBarrier = null;
         }
     }
 
@@ -96,11 +96,11 @@ public final class StrictAgreement {
         appliedRequest = request;
         countedReplicaIds = new HashSet<>(request.getNodesList()); // Set.copyOf is slow for equal hash codes
         ackCountAssumedByElections = unlimitedIfZero(request.getStrictReplicas());
-        barrier = null;
+        agreementBarrier = null;
     }
 
-    private static int unlimitedIfZero(int replicas) {
-        return replicas == 0 ? UNLIMITED : replicas;
+    private static int unlimitedIfZero(int ackCount) {
+        return ackCount == 0 ? UNLIMITED_ACK_COUNT : ackCount;
     }
 
     /// Obeys a request unless it is outdated, and reports what the sentinels need for their next step.
@@ -110,30 +110,31 @@ public final class StrictAgreement {
         if (appliedRequest.getNodesCount() == 0 || request.getVotersVersion() > votersVersion()) {
             applyRequest(request);
         }
-        int replicas = configuredAckCount();
-        var reply = AgreeReply.newBuilder().setStrictReplicas(replicas).setVotersVersion(votersVersion());
-        boolean hasReportedMore = ackCountAssumedByElections
-                > Math.max(unlimitedIfZero(replicas), unlimitedIfZero(appliedRequest.getStrictReplicas()));
-        if (hasReportedMore || !request.equals(appliedRequest)) {
+        int ackCount = configuredAckCount();
+        var reply = AgreeReply.newBuilder().setStrictReplicas(ackCount).setVotersVersion(votersVersion());
+        boolean hasReportedHigherAckCount = ackCountAssumedByElections
+                > Math.max(unlimitedIfZero(ackCount), unlimitedIfZero(appliedRequest.getStrictReplicas()));
+        if (hasReportedHigherAckCount || !request.equals(appliedRequest)) {
             return reply.setNeedsNewVersion(true);
         }
-        ackCountAssumedByElections = Math.max(ackCountAssumedByElections, unlimitedIfZero(replicas));
-        var reached = requestBarrierConfirmation();
+        ackCountAssumedByElections = Math.max(ackCountAssumedByElections, unlimitedIfZero(ackCount));
+        var requestedBarrier = requestBarrierConfirmation();
         var durability = config.isAppendOnly() ? config.durability() : Durability.MEMORY;
         if (!config.requiresDiskDurability()
-                || (journal.file().hasFile() && journal.file().durable() >= reached.position())) {
+                || (journal.file().hasFile() && journal.file().durable() >= requestedBarrier.journalPosition())) {
             reply.addHolders(ownNodeId);
         }
-        return reply.addAllHolders(quorum.replicasThatAckedSince(reached.atNs(), reached.position(), durability));
+        return reply.addAllHolders(quorum.replicasThatAckedSince(
+                requestedBarrier.createdAtNs(), requestedBarrier.journalPosition(), durability));
     }
 
     private Barrier requestBarrierConfirmation() {
-        var known = barrier;
-        if (known == null) {
-            known = new Barrier(journal.end(), clock.nowNs());
-            barrier = known;
+        var currentBarrier = agreementBarrier;
+        if (currentBarrier == null) {
+            currentBarrier = new Barrier(journal.end(), clock.nowNs());
+            agreementBarrier = currentBarrier;
         }
-        quorum.requestConfirmations(known.atNs());
-        return known;
+        quorum.requestConfirmations(currentBarrier.createdAtNs());
+        return currentBarrier;
     }
 }

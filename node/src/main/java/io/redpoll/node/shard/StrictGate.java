@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 /// those of PING and INFO, do not wait. In other modes, and on replicas, [JournalGate] decides.
 public final class StrictGate implements ReplyGate {
     /// The lease as the master counts it: 1 % shorter, because the master's clock may be slower than the replica's.
-    private static final long LEASE_NS = TimeUnit.MILLISECONDS.toNanos(Lease.DURATION_MS_MAX) * 99 / 100;
+    private static final long USABLE_LEASE_NS = TimeUnit.MILLISECONDS.toNanos(Lease.DURATION_MS_MAX) * 99 / 100;
 
-    private static final long EVENT_LOOP_GRACE_NS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long WAIT_FOR_EVENT_LOOPS_NS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final long POLL_INTERVAL_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
     /// The condition of a reply that was made before this node stepped down: it is never met, and the reply is
     /// never sent.
-    private static final Condition NEVER_MET = new Condition() {
+    private static final Condition LOST_REPLY_CONDITION = new Condition() {
         @Override
         public boolean isMet() {
             return false;
@@ -68,22 +68,22 @@ public final class StrictGate implements ReplyGate {
         journal.file().addDurableListener(position -> releaseSafeReplies());
     }
 
-    public void configure(StrictConfig next) {
-        boolean givesLeases = next.isStrict() && next.readMode() == Reads.LEASE;
-        if (givesLeases && quorum.leaseMs() == 0) {
-            quorum.setLeaseMs(Lease.DURATION_MS_MAX);
+    public void configure(StrictConfig newConfig) {
+        boolean usesReadLeases = newConfig.isStrict() && newConfig.readMode() == Reads.LEASE;
+        if (usesReadLeases && quorum.requestedLeaseMs() == 0) {
+            quorum.setRequestedLeaseMs(Lease.DURATION_MS_MAX);
             leasesGrantedSinceNs = clock.nowNs();
-        } else if (!givesLeases) {
-            quorum.setLeaseMs(0);
+        } else if (!usesReadLeases) {
+            quorum.setRequestedLeaseMs(0);
         }
-        quorum.setStrict(next.isStrict());
-        config = next;
-        agreement.configure(next);
+        quorum.setStrict(newConfig.isStrict());
+        config = newConfig;
+        agreement.configure(newConfig);
         releaseSafeReplies();
     }
 
     /// Whether there are replicas, and replies outside of strict mode wait neither for them nor for the disk.
-    boolean repliesBeforeReplication() {
+    boolean mayReplyBeforeReplicasReceive() {
         return !quorum.hasNoReplicas() && !journalGate.holdsRepliesForFsync();
     }
 
@@ -93,72 +93,78 @@ public final class StrictGate implements ReplyGate {
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
-        long readInPeriod = session.replyDependencies().getAndClearMasterPeriodOfRead();
-        boolean hasMessages = session.replyDependencies().getAndClearHasPushMessages();
-        boolean isStrict = session.replyDependencies().getAndClearHasStrictReplies();
-        var settings = config;
-        if (!settings.isStrict() || !isStrict) {
+        long masterPeriodOfRead = session.replyDependencies().getAndClearMasterPeriodOfRead();
+        boolean hasPushMessages = session.replyDependencies().getAndClearHasPushMessages();
+        boolean hasStrictReplies = session.replyDependencies().getAndClearHasStrictReplies();
+        var strictConfig = config;
+        if (!strictConfig.isStrict() || !hasStrictReplies) {
             return journalGate.sendConditionFor(session);
         }
-        if (readInPeriod == ReplyDependencies.NO_DATA_READ) {
+        if (masterPeriodOfRead == ReplyDependencies.NO_DATA_READ) {
             long masterPeriod = servingState.masterGeneration();
-            return hasMessages && masterPeriod != 0 ? replicationCondition(settings, masterPeriod) : null;
+            return hasPushMessages && masterPeriod != 0 ? replicationCondition(strictConfig, masterPeriod) : null;
         }
-        return conditionForDataReply(readInPeriod);
+        return conditionForDataReply(masterPeriodOfRead);
     }
 
     /// The condition that a reply which depends on data must wait for in strict mode.
     ///
-    /// @param readInPeriod the number of this node's period as master in which the data was read; 0 if it was not
-    ///     the master
-    public @Nullable Condition conditionForDataReply(long readInPeriod) {
-        if (readInPeriod == 0) {
+    /// @param masterPeriodOfRead the number of this node's period as master in which the data was read; 0 if it
+    ///     was not the master
+    public @Nullable Condition conditionForDataReply(long masterPeriodOfRead) {
+        if (masterPeriodOfRead == 0) {
             return journalGate.fsyncCondition(); // this node is a replica
         }
-        return readInPeriod == servingState.masterGeneration() ? replicationCondition(config, readInPeriod) : NEVER_MET;
+        return masterPeriodOfRead == servingState.masterGeneration()
+                ? replicationCondition(config, masterPeriodOfRead)
+                : LOST_REPLY_CONDITION;
     }
 
-    private @Nullable Condition replicationCondition(StrictConfig settings, long masterPeriod) {
-        long madeAtNs = clock.nowNs();
-        long position = journal.end();
-        boolean isSafe = isReplySafe(position, madeAtNs);
-        if (!isSafe || !quorum.isConfirmedByVoters(madeAtNs - LEASE_NS / 2, settings.requiredReplicas())) {
-            quorum.requestConfirmations(madeAtNs);
+    private @Nullable Condition replicationCondition(StrictConfig strictConfig, long masterPeriod) {
+        long replyCreatedAtNs = clock.nowNs();
+        long journalEndPosition = journal.end();
+        boolean isSafe = isReplySafe(journalEndPosition, replyCreatedAtNs);
+        if (!isSafe
+                || !quorum.isConfirmedByVoters(
+                        replyCreatedAtNs - USABLE_LEASE_NS / 2, strictConfig.requiredReplicas())) {
+            quorum.requestConfirmations(replyCreatedAtNs);
         }
-        return isSafe ? null : heldReplies.newCondition(masterPeriod, position, madeAtNs);
+        return isSafe ? null : heldReplies.newCondition(masterPeriod, journalEndPosition, replyCreatedAtNs);
     }
 
-    private boolean isReplySafe(long position, long madeAtNs) {
-        var settings = config;
-        return settings.isStrict()
-                ? agreement.isAckCountSafeForElections(settings.requiredReplicas())
-                        && isReplicated(position, settings)
-                        && isStillMasterAt(madeAtNs, settings)
-                : journalGate.isDurableEnough(position);
+    private boolean isReplySafe(long journalPosition, long replyCreatedAtNs) {
+        var strictConfig = config;
+        return strictConfig.isStrict()
+                ? agreement.isAckCountSafeForElections(strictConfig.requiredReplicas())
+                        && isReplicated(journalPosition, strictConfig)
+                        && isStillMasterAt(replyCreatedAtNs, strictConfig)
+                : journalGate.isDurableEnough(journalPosition);
     }
 
-    private boolean isReplicated(long position, StrictConfig settings) {
-        boolean isStoredLocally = settings.durability() == Durability.MEMORY
+    private boolean isReplicated(long position, StrictConfig strictConfig) {
+        boolean isStoredLocally = strictConfig.durability() == Durability.MEMORY
                 || (journal.file().hasFile() && position <= journal.file().durable());
         return isStoredLocally
-                && quorum.countVotersWithPosition(position, settings.durability()) >= settings.requiredReplicas();
+                && quorum.countVotersWithPosition(position, strictConfig.durability())
+                        >= strictConfig.requiredReplicas();
     }
 
-    private boolean isStillMasterAt(long madeAtNs, StrictConfig settings) {
-        return quorum.isConfirmedByVoters(madeAtNs, settings.requiredReplicas())
-                || (settings.readMode() == Reads.LEASE && hasLease(settings));
+    private boolean isStillMasterAt(long replyCreatedAtNs, StrictConfig strictConfig) {
+        return quorum.isConfirmedByVoters(replyCreatedAtNs, strictConfig.requiredReplicas())
+                || (strictConfig.readMode() == Reads.LEASE && hasLease(strictConfig));
     }
 
-    private boolean hasLease(StrictConfig settings) {
-        long sinceNs = clock.nowNs() - LEASE_NS;
+    private boolean hasLease(StrictConfig strictConfig) {
+        long leaseStartNs = clock.nowNs() - USABLE_LEASE_NS;
         return quorum.isConfirmedByVoters(
-                sinceNs - leasesGrantedSinceNs > 0 ? sinceNs : leasesGrantedSinceNs, settings.requiredReplicas());
+                leaseStartNs - leasesGrantedSinceNs > 0 ? leaseStartNs : leasesGrantedSinceNs,
+                strictConfig.requiredReplicas());
     }
 
     /// Whether all writes up to a position are as safe as the mode requires.
     public boolean areWritesSafeUpTo(long position) {
-        var settings = config;
-        return settings.isStrict() ? isReplicated(position, settings) : journalGate.isDurableEnough(position);
+        var strictConfig = config;
+        return strictConfig.isStrict() ? isReplicated(position, strictConfig) : journalGate.isDurableEnough(position);
     }
 
     /// Called when more of the journal is on disk, or when a replica has answered.
@@ -169,7 +175,7 @@ public final class StrictGate implements ReplyGate {
     /// Waits until all earlier replies have been sent, or until a timeout.
     public void awaitHeldReplies(long timeoutNs) {
         long beganNs = clock.nowNs();
-        clock.parkNs(this, EVENT_LOOP_GRACE_NS); // event loops are about to send some
+        clock.parkNs(this, WAIT_FOR_EVENT_LOOPS_NS); // event loops are about to send some
         while (!heldReplies.isEmpty() && clock.nowNs() - beganNs < timeoutNs) {
             clock.parkNs(this, POLL_INTERVAL_NS);
         }
@@ -178,10 +184,10 @@ public final class StrictGate implements ReplyGate {
     /// Called when this node is not the master any more.
     ///
     /// @param masterPeriod the number of the period as master that has ended
-    /// @param isReplicated whether a replica has acknowledged all writes of that period
-    public void onSteppedDown(long masterPeriod, boolean isReplicated) {
+    /// @param areWritesReplicated whether a replica has acknowledged all writes of that period
+    public void onSteppedDown(long masterPeriod, boolean areWritesReplicated) {
         heldReplies.dropRepliesOfMasterPeriod(masterPeriod);
-        if (!config.isStrict() && !isReplicated) {
+        if (!config.isStrict() && !areWritesReplicated) {
             journalGate.dropHeldReplies();
         }
     }

@@ -45,7 +45,7 @@ public final class WriteLease {
     private static final long TICK_GAP_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     /// Subtracted from the current time to get a time that is older than any lease.
-    private static final long DISTANT_PAST_NS = Long.MAX_VALUE / 4;
+    private static final long AGE_MEANING_NEVER_NS = Long.MAX_VALUE / 4;
 
     /// More than can be connected. So many cannot all confirm the lease, and further ones make no difference.
     private static final int FAILOVER_CANDIDATES_MAX = 1024;
@@ -62,10 +62,10 @@ public final class WriteLease {
 
     private final ServingState servingState;
     private final Supplier<String> shardId;
-    private final Grantors grantors;
+    private final Grantors leaseGrantors;
     private final MonotonicClock clock;
 
-    private volatile boolean isNeeded;
+    private volatile boolean isLeaseRequired;
     private volatile long expiresAtNs;
     private volatile @Nullable LeaseTerms terms;
 
@@ -80,14 +80,14 @@ public final class WriteLease {
     private long termsReceivedAtNs;
 
     @GuardedBy("this")
-    private long termsDeadlineNs;
+    private long waitForTermsUntilNs;
 
     @GuardedBy("this")
     private long renewedAtNs;
 
     /// The time up to which all successors have acknowledged this master's messages.
     @GuardedBy("this")
-    private long confirmedByAllAtNs;
+    private long confirmedByAllCandidatesAtNs;
 
     @GuardedBy("this")
     private long renewalRequestedAtNs;
@@ -99,19 +99,20 @@ public final class WriteLease {
     @GuardedBy("this")
     private long timeAwaitingRenewalNs = -1;
 
-    public WriteLease(ServingState servingState, Supplier<String> shardId, Grantors grantors, MonotonicClock clock) {
+    public WriteLease(
+            ServingState servingState, Supplier<String> shardId, Grantors leaseGrantors, MonotonicClock clock) {
         this.servingState = servingState;
         this.shardId = shardId;
-        this.grantors = grantors;
+        this.leaseGrantors = leaseGrantors;
         this.clock = clock;
         lastTickAtNs = clock.nowNs();
-        termsDeadlineNs = lastTickAtNs;
+        waitForTermsUntilNs = lastTickAtNs;
         renewalRequestedAtNs = lastTickAtNs - RENEWAL_RETRY_NS;
-        renewedAtNs = lastTickAtNs - DISTANT_PAST_NS;
+        renewedAtNs = lastTickAtNs - AGE_MEANING_NEVER_NS;
     }
 
-    boolean isNeeded() {
-        return isNeeded;
+    boolean isLeaseRequired() {
+        return isLeaseRequired;
     }
 
     /// Whether a write may be acknowledged now. While the lease is valid, this reads the clock once and takes no
@@ -121,7 +122,7 @@ public final class WriteLease {
     }
 
     private boolean isValid() {
-        return !isNeeded || clock.nowNs() - expiresAtNs < 0;
+        return !isLeaseRequired || clock.nowNs() - expiresAtNs < 0;
     }
 
     private synchronized boolean tryRenewNow() {
@@ -155,35 +156,36 @@ public final class WriteLease {
     }
 
     /// Applies the terms that the sentinels' leader has sent. Terms without a duration mean that no lease is needed.
-    public synchronized void applyTerms(LeaseTerms next) {
-        terms = next.getDurationMs() == 0 ? null : next;
+    public synchronized void applyTerms(LeaseTerms newTerms) {
+        terms = newTerms.getDurationMs() == 0 ? null : newTerms;
         termsReceivedAtNs = clock.nowNs();
-        termsDeadlineNs = termsReceivedAtNs;
+        waitForTermsUntilNs = termsReceivedAtNs;
         failoverCandidateIds.clear();
-        failoverCandidateIds.addAll(next.getSuccessorsList());
+        failoverCandidateIds.addAll(newTerms.getSuccessorsList());
         recomputeLease();
     }
 
     /// Holds replies for a short time, until the sentinels send their terms. They may have replaced this master
     /// while it was restarted.
     public synchronized void holdRepliesUntilTermsArrive() {
-        termsDeadlineNs = clock.nowNs() + SENTINEL_WAIT_AFTER_RESTART_NS;
+        waitForTermsUntilNs = clock.nowNs() + SENTINEL_WAIT_AFTER_RESTART_NS;
         recomputeLease();
     }
 
     /// Acknowledges writes without a lease, until sentinels send their terms again.
     public synchronized void forgetTerms() {
         terms = null;
-        termsDeadlineNs = clock.nowNs();
+        waitForTermsUntilNs = clock.nowNs();
         recomputeLease();
     }
 
     /// Called when the sentinels' leader has granted a request.
     ///
-    /// @param fromNs the time in the request. One in the future comes from an earlier process at this address
-    public synchronized void onGranted(long fromNs) {
-        if (clock.nowNs() - fromNs >= 0) {
-            renew(fromNs);
+    /// @param leaseStartNs the time in the request. One in the future comes from an earlier process at this
+    ///     address
+    public synchronized void onGranted(long leaseStartNs) {
+        if (clock.nowNs() - leaseStartNs >= 0) {
+            renew(leaseStartNs);
             recomputeLease();
         }
     }
@@ -197,23 +199,24 @@ public final class WriteLease {
 
     /// Ends the lease early, because the next master need not wait for one that has stepped down.
     public synchronized void expireEarly() {
-        renewedAtNs = clock.nowNs() - DISTANT_PAST_NS;
+        renewedAtNs = clock.nowNs() - AGE_MEANING_NEVER_NS;
         recomputeLease();
     }
 
     /// Renews the lease in time. Called about once a second, or more often.
     ///
     /// @return false if replies should no longer wait for a renewal
-    synchronized boolean renewIfDue() {
+    synchronized boolean renewAndCheckRepliesMayWait() {
         long nowNs = clock.nowNs();
-        long passedNs = Math.min(nowNs - lastTickAtNs, TICK_GAP_NS_MAX);
+        long timeSinceLastTickNs = Math.min(nowNs - lastTickAtNs, TICK_GAP_NS_MAX);
         lastTickAtNs = nowNs;
         recomputeLease();
         if (areSentinelsPresumedGone(nowNs)) {
             forgetTerms();
         }
-        if (isNeeded && nowNs - renewedAtNs > durationNs() / 2 && mayRequestRenewal()) {
-            if (confirmedByAllAtNs - renewalRequestedAtNs < 0) { // a successor has not answered the last request
+        if (isLeaseRequired && nowNs - renewedAtNs > durationNs() / 2 && mayRequestRenewal()) {
+            if (confirmedByAllCandidatesAtNs - renewalRequestedAtNs
+                    < 0) { // a successor has not answered the last request
                 askSentinelsToRenew();
             }
             askReplicasToRenew();
@@ -224,7 +227,7 @@ public final class WriteLease {
         if (!isMaster()) {
             return false;
         }
-        timeAwaitingRenewalNs = timeAwaitingRenewalNs < 0 ? 0 : timeAwaitingRenewalNs + passedNs;
+        timeAwaitingRenewalNs = timeAwaitingRenewalNs < 0 ? 0 : timeAwaitingRenewalNs + timeSinceLastTickNs;
         if (timeAwaitingRenewalNs >= RENEWAL_WAIT_NS_MAX && !servingState.hasRestriction(ServingState.LEASE_EXPIRED)) {
             servingState.addRestrictions(ServingState.LEASE_EXPIRED);
             LOG.warning("No contact with the sentinels' leader and with a replica: this master accepts no writes,"
@@ -252,13 +255,13 @@ public final class WriteLease {
     }
 
     private void askSentinelsToRenew() {
-        grantors.askSentinelsToRenew(clock.nowNs());
+        leaseGrantors.askSentinelsToRenew(clock.nowNs());
     }
 
     @GuardedBy("this")
     private void askReplicasToRenew() {
         renewalRequestedAtNs = clock.nowNs();
-        grantors.askReplicasToRenew(renewalRequestedAtNs);
+        leaseGrantors.askReplicasToRenew(renewalRequestedAtNs);
     }
 
     private synchronized void recomputeLease() {
@@ -268,7 +271,7 @@ public final class WriteLease {
         }
         // The lease is 1 % shorter here, because this machine's clock may be slower than that of the sentinel.
         expiresAtNs = renewedAtNs + durationNs() / 100 * 99;
-        isNeeded = isEnabled && (hasTerms() ? !failoverCandidateIds.isEmpty() : nowNs - termsDeadlineNs < 0);
+        isLeaseRequired = isEnabled && (hasTerms() ? !failoverCandidateIds.isEmpty() : nowNs - waitForTermsUntilNs < 0);
         if (isValid() || !isMaster()) {
             timeAwaitingRenewalNs = -1;
             resumeAcceptingWrites();
@@ -288,22 +291,22 @@ public final class WriteLease {
         if (terms == null) {
             return;
         }
-        var confirmations = grantors.confirmedAtNsByReplica();
+        var confirmedAtNsByReplica = leaseGrantors.confirmedAtNsByReplica();
         if (failoverCandidateIds.size() < FAILOVER_CANDIDATES_MAX) {
-            failoverCandidateIds.addAll(confirmations.keySet());
+            failoverCandidateIds.addAll(confirmedAtNsByReplica.keySet());
         }
-        confirmedByAllAtNs = nowNs
+        confirmedByAllCandidatesAtNs = nowNs
                 - failoverCandidateIds.stream()
-                        .mapToLong(id -> nowNs - confirmations.getOrDefault(id, nowNs - DISTANT_PAST_NS))
+                        .mapToLong(id -> nowNs - confirmedAtNsByReplica.getOrDefault(id, nowNs - AGE_MEANING_NEVER_NS))
                         .max()
-                        .orElse(DISTANT_PAST_NS);
-        renew(confirmedByAllAtNs);
+                        .orElse(AGE_MEANING_NEVER_NS);
+        renew(confirmedByAllCandidatesAtNs);
     }
 
     @GuardedBy("this")
-    private void renew(long fromNs) {
-        if (fromNs - renewedAtNs > 0) {
-            renewedAtNs = fromNs;
+    private void renew(long leaseStartNs) {
+        if (leaseStartNs - renewedAtNs > 0) {
+            renewedAtNs = leaseStartNs;
         }
     }
 

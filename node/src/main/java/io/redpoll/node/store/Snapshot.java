@@ -165,7 +165,7 @@ public final class Snapshot {
         Segment.forEachRecord(segmentWord, record -> {
             boolean hasSnapshotMark = KeyRecord.isInSnapshot(record);
             boolean isSaved = hasMarksOfThisSnapshot && hasSnapshotMark;
-            if (postponedRecordCount > 0 || (exportedRecordCount > 0 && scanThreadSink.isFull())) {
+            if (postponedRecordCount > 0 || (exportedRecordCount > 0 && scanThreadSink.shouldEndBatch())) {
                 postponedRecordCount++;
                 if (hasSnapshotMark && !isSaved) {
                     KeyRecord.setInSnapshot(record, false);

@@ -21,7 +21,7 @@ public interface SnapshotSink {
 
     /// Whether the thread that runs the snapshot should release the slot, so that the data in the sink can be
     /// processed.
-    default boolean isFull() {
+    default boolean shouldEndBatch() {
         return false;
     }
 

@@ -24,16 +24,16 @@ class OutboxTest {
 
     @Test
     void messageThatDoesNotFitIsDroppedAndCounted() {
-        var half = of(Publications.QUEUED_BYTES_MAX / 2);
+        var half = of(Publications.QUEUED_BYTES_PER_RECEIVER_MAX / 2);
         assertTrue(outbox.offer(half));
         assertFalse(outbox.offer(half));
         assertTrue(outbox.offer(of(1000)), "there is room for a smaller one");
         assertEquals(1, dropped.sum());
-        assertNotNull(outbox.poll());
+        assertNotNull(outbox.pollDroppingIfMemoryIsLow());
         assertTrue(outbox.offer(half), "there is room again");
-        outbox.clear();
+        outbox.dropAll();
         assertEquals(3, dropped.sum());
-        assertNull(outbox.poll());
+        assertNull(outbox.pollDroppingIfMemoryIsLow());
     }
 
     @Test

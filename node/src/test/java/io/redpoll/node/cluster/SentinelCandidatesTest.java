@@ -23,7 +23,7 @@ class SentinelCandidatesTest {
         for (var id : List.of("a", "b", "c", "d", "e")) {
             map.addNodes(NodeEntry.newBuilder().setId(id).setFailing(id.equals("b")));
         }
-        return SentinelHosting.chooseCandidates(map.build(), former, 2).stream()
+        return SentinelHosting.chooseNodesToHostSentinels(map.build(), former, 2).stream()
                 .map(NodeEntry::getId)
                 .toList();
     }

@@ -261,7 +261,7 @@ class AdmissionTest {
         var client = begin(dispatch(state));
         state.addRestrictions(ServingState.LEASE_EXPIRED);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
-        state.configure(new ClusterDownConfig(ClusterDownConfig.Coverage.NO, false, true));
+        state.setClusterDownConfig(new ClusterDownConfig(ClusterDownConfig.Coverage.NO, false, true));
         assertEquals("-CLUSTERDOWN The cluster is down", client.ask("GET {k}"));
         assertEquals("-CLUSTERDOWN The cluster is down", client.ask("SET {k} new"));
     }

@@ -47,7 +47,7 @@ class LongInfoTest {
         }
 
         @Override
-        public void write(InfoLines to) {
+        public void writeFields(InfoLines to) {
             long beforeBytes = liveHeapBytes();
             for (int i = 0; i < LINES; i++) {
                 to.addField("field", VALUE);

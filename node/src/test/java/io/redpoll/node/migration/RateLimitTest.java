@@ -34,7 +34,7 @@ class RateLimitTest {
     void throughputIsLimitedInBytesPerSecond() throws Exception {
         var limit = new RateLimit(2 * MEGABYTE, clock);
         for (int i = 0; i <= 20; i++) {
-            limit.acquire(MEGABYTE, () -> false);
+            limit.awaitPermitToSend(MEGABYTE, () -> false);
         }
         assertEquals(10, clock.seconds());
     }
@@ -42,10 +42,10 @@ class RateLimitTest {
     @Test
     void pauseIsNotFollowedByABurst() throws Exception {
         var limit = new RateLimit(MEGABYTE, clock);
-        limit.acquire(MEGABYTE, () -> false);
+        limit.awaitPermitToSend(MEGABYTE, () -> false);
         clock.nowNs += TimeUnit.SECONDS.toNanos(100);
-        limit.acquire(MEGABYTE, () -> false);
-        limit.acquire(MEGABYTE, () -> false);
+        limit.awaitPermitToSend(MEGABYTE, () -> false);
+        limit.awaitPermitToSend(MEGABYTE, () -> false);
         assertEquals(101, clock.seconds());
     }
 
@@ -54,8 +54,8 @@ class RateLimitTest {
         var none = new RateLimit(RateLimit.UNLIMITED, clock);
         var limit = new RateLimit(1, clock);
         for (int i = 0; i < 10; i++) {
-            none.acquire(MEGABYTE, () -> false);
-            limit.acquire(MEGABYTE, () -> true);
+            none.awaitPermitToSend(MEGABYTE, () -> false);
+            limit.awaitPermitToSend(MEGABYTE, () -> true);
         }
         assertEquals(0, clock.seconds());
     }

@@ -46,7 +46,7 @@ class MasterDataLossTest {
         master.call("MSET price 10 lost 1");
         replica.awaitSync(master);
         TestNode.await(
-                "the first sync to end", () -> !replica.masterLink().master().mayReplaceData());
+                "the first sync to end", () -> !replica.masterLink().master().mayReplaceReplicaData());
         nodes.stop(master);
         var again = nodes.start(restart == Restart.IN_NEW_DIRECTORY ? "new" : "master", masterPort);
         again.call("SET price 20");

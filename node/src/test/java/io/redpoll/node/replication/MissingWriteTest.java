@@ -104,7 +104,7 @@ class MissingWriteTest {
             stream.welcome();
             stream.snapshot("", false, true);
             TestNode.await(
-                    "the data to be on disk", () -> !a.masterLink().master().mayReplaceData());
+                    "the data to be on disk", () -> !a.masterLink().master().mayReplaceReplicaData());
             stream.frames(1000, FakeMaster.frame(FakeMaster.command("SET", "k", "1", "OPTION-OF-NEXT-VERSION")), false);
             TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
 

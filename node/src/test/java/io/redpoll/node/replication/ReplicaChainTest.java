@@ -67,8 +67,8 @@ class ReplicaChainTest {
         middle.awaitSync(top);
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET second"));
-        assertEquals(1, middle.member.replicas().fullSyncs());
-        assertEquals(1, top.member.replicas().fullSyncs());
+        assertEquals(1, middle.member.replicas().fullSyncCount());
+        assertEquals(1, top.member.replicas().fullSyncCount());
     }
 
     @Test
@@ -77,7 +77,7 @@ class ReplicaChainTest {
         assertEquals("OK", middle.call("SET first 2"));
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET first"));
-        assertEquals(1, middle.member.replicas().fullSyncs());
+        assertEquals(1, middle.member.replicas().fullSyncCount());
         assertEquals(middle.journal.epochHistory(), bottom.journal.epochHistory());
         assertEquals(middle.status().getPromisedEpoch(), bottom.status().getPromisedEpoch());
         assertEquals("1", middle.call("WAIT 1 0"));
@@ -95,7 +95,7 @@ class ReplicaChainTest {
         middle.awaitSync(again);
         bottom.awaitSync(middle);
         assertEquals("2", bottom.call("GET first"));
-        assertEquals(1, middle.member.replicas().fullSyncs());
+        assertEquals(1, middle.member.replicas().fullSyncCount());
     }
 
     @Test

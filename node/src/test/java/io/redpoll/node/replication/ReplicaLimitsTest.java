@@ -81,7 +81,7 @@ class ReplicaLimitsTest {
                 var tool = new TestPeer(node.port());
                 var client = new RespClient(node.port())) {
             assertTrue(prepareBackup(tool));
-            while (replicas.size() < PsyncReplicas.FULL_SYNCS_MAX) {
+            while (replicas.size() < PsyncReplicas.CONCURRENT_FULL_SYNCS_MAX) {
                 replicas.add(new RespClient(node.port()));
                 replicas.getLast().send("PSYNC ? -1");
             }

@@ -120,12 +120,12 @@ class ReplicationTest {
         TestNode.await("the new base", () -> b.journal.file().durable() > 0);
         nodes.stop(b);
         a.call("SET k 2");
-        long full = a.member.replicas().fullSyncs();
+        long full = a.member.replicas().fullSyncCount();
         var again = nodes.start("b", portB, AOF);
         again.awaitSync(a);
         assertEquals("2", again.call("GET k"));
-        assertEquals(full, a.member.replicas().fullSyncs());
-        assertEquals(1, a.member.replicas().partialSyncs());
+        assertEquals(full, a.member.replicas().fullSyncCount());
+        assertEquals(1, a.member.replicas().partialSyncCount());
     }
 
     @Test
@@ -144,7 +144,7 @@ class ReplicationTest {
         again.call("SET k 2");
         b.awaitSync(again);
         assertEquals("2", b.call("GET k"));
-        assertEquals(0, again.member.replicas().fullSyncs());
+        assertEquals(0, again.member.replicas().fullSyncCount());
     }
 
     @Test
@@ -167,7 +167,7 @@ class ReplicationTest {
         assertTrue(a.follow(2, b).getFollowing());
         a.awaitSync(b);
         assertEquals("2", a.call("GET k"));
-        assertEquals(0, b.member.replicas().fullSyncs());
+        assertEquals(0, b.member.replicas().fullSyncCount());
         nodes.stop(a);
         var again = nodes.start("a", portA, AOF);
         again.awaitSync(b);
@@ -300,7 +300,7 @@ class ReplicationTest {
             }
         }
         b.call("REPLICAOF 127.0.0.1 " + portA);
-        TestNode.await("a part of the snapshot", () -> b.masterLink().syncReceivedBytes() > 0);
+        TestNode.await("a part of the snapshot", () -> b.masterLink().fullSyncReceivedBytes() > 0);
         boolean midway = b.status().getKeys() == 1;
         nodes.stop(a);
         if (midway && b.status().getKeys() == 1) {

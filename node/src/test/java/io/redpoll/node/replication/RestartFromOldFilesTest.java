@@ -39,15 +39,15 @@ class RestartFromOldFilesTest {
         b.awaitSync(a);
         nodes.stop(a);
         var empty = nodes.start("a", portA);
-        TestNode.await("two offers", () -> empty.member.replicas().fullSyncs() >= 2);
+        TestNode.await("two offers", () -> empty.member.replicas().fullSyncCount() >= 2);
         assertEquals("1", b.call("GET k"));
         assertFalse(b.status().getLinkUp());
 
         do {
             empty.call("SET new 2");
         } while (empty.journal.end() <= b.journal.end());
-        long offers = empty.member.replicas().fullSyncs();
-        TestNode.await("two more offers", () -> empty.member.replicas().fullSyncs() >= offers + 2);
+        long offers = empty.member.replicas().fullSyncCount();
+        TestNode.await("two more offers", () -> empty.member.replicas().fullSyncCount() >= offers + 2);
         assertEquals("1", b.call("GET k"));
         assertFalse(b.status().getLinkUp());
 
@@ -66,10 +66,10 @@ class RestartFromOldFilesTest {
         var empty = nodes.start("a", portA);
         assertTrue(empty.promise(5, "S").getGranted());
         assertTrue(empty.promote(5, "S").getPromoted());
-        long offers = empty.member.replicas().fullSyncs();
+        long offers = empty.member.replicas().fullSyncCount();
         TestNode.await(
                 "the replica has decided",
-                () -> empty.member.replicas().fullSyncs() >= offers + 2 || b.keyspace.keyCount(0) == 0);
+                () -> empty.member.replicas().fullSyncCount() >= offers + 2 || b.keyspace.keyCount(0) == 0);
         assertEquals("1", b.call("GET k"));
     }
 
@@ -86,7 +86,7 @@ class RestartFromOldFilesTest {
         var replica = nodes.start("b", portB);
         replica.awaitSync(a);
         assertEquals("2", replica.call("GET k"));
-        assertEquals(1, a.member.replicas().partialSyncs());
+        assertEquals(1, a.member.replicas().partialSyncCount());
 
         a.call("SAVE");
         nodes.stop(a);
@@ -94,7 +94,7 @@ class RestartFromOldFilesTest {
         again.call("SET more 3");
         replica.awaitSync(again);
         assertEquals("[2, 3]", replica.call("MGET k more"));
-        assertEquals(0, again.member.replicas().fullSyncs());
+        assertEquals(0, again.member.replicas().fullSyncCount());
     }
 
     @Test
@@ -138,7 +138,7 @@ class RestartFromOldFilesTest {
     void nodeReportsItsJournalPositionDuringItsFinalSnapshot() {
         var a = nodes.start("a", portA);
         a.call("SET k 1");
-        a.member.data().servingState().addRestrictions(ServingState.SHUTTING_DOWN);
+        a.member.localDataset().servingState().addRestrictions(ServingState.SHUTTING_DOWN);
 
         var promise = a.promise(2, "S");
 
@@ -179,7 +179,7 @@ class RestartFromOldFilesTest {
         do {
             old.call("SET new 3");
         } while (old.journal.end() <= b.journal.end());
-        TestNode.await("two offers", () -> old.member.replicas().partialSyncs() >= 2);
+        TestNode.await("two offers", () -> old.member.replicas().partialSyncCount() >= 2);
         assertEquals("[2, nil]", b.call("MGET k new"));
         b.replicaOf(old);
         assertEquals("[1, 3]", b.call("MGET k new"));
@@ -219,7 +219,7 @@ class RestartFromOldFilesTest {
         assertEquals("1", old.call("GET k"));
         a.hasSentinels = true;
         assertTrue(a.follow(2, old).getFollowing());
-        TestNode.await("two offers", () -> old.member.replicas().partialSyncs() >= 2);
+        TestNode.await("two offers", () -> old.member.replicas().partialSyncCount() >= 2);
         try (var client = new TestClient(portA)) { // a change of master by the sentinels closes connections
             assertEquals("2", client.call("GET k"));
         }
@@ -318,7 +318,7 @@ class RestartFromOldFilesTest {
         nodes.stop(a);
         restoreFile("a");
         var old = nodes.start("a", portA, words);
-        TestNode.await("two offers", () -> old.member.replicas().partialSyncs() >= 2);
+        TestNode.await("two offers", () -> old.member.replicas().partialSyncCount() >= 2);
         assertTrue(b.call("GET k").startsWith("MASTERDOWN"));
         nodes.stop(old);
         nodes.stop(b);

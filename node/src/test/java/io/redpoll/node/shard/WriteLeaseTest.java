@@ -79,7 +79,7 @@ class WriteLeaseTest {
                     List.copyOf(requests).forEach(lease::onGranted);
                 }
                 requests.clear();
-                lease.renewIfDue();
+                lease.renewAndCheckRepliesMayWait();
                 isAlways &= lease.mayAcknowledgeWrite();
             }
             return isAlways;
@@ -107,7 +107,7 @@ class WriteLeaseTest {
             assertFalse(master.isCutOff());
             master.pass(100);
             assertTrue(master.isCutOff());
-            assertFalse(master.lease.renewIfDue(), "held replies are dropped");
+            assertFalse(master.lease.renewAndCheckRepliesMayWait(), "held replies are dropped");
             master.pass(600_000);
             assertTrue(master.isCutOff());
 
@@ -157,7 +157,7 @@ class WriteLeaseTest {
         master.lease.onGranted(askedAtNs);
         master.lease.onGranted(nowNs + MS);
         assertFalse(master.lease.mayAcknowledgeWrite(), "the answers that have waited for it are too old");
-        assertTrue(master.lease.renewIfDue());
+        assertTrue(master.lease.renewAndCheckRepliesMayWait());
         master.answering.add("a");
         assertTrue(master.pass(100));
     }
@@ -168,7 +168,7 @@ class WriteLeaseTest {
         master.state.setMasterGeneration(0);
         master.lease.expireEarly();
         assertFalse(master.pass(100));
-        assertFalse(master.lease.renewIfDue());
+        assertFalse(master.lease.renewAndCheckRepliesMayWait());
         master.pass(60_000);
         assertFalse(master.isCutOff(), "a replica has rules of its own");
     }

@@ -189,7 +189,7 @@ class KeyspacePropertyTest {
                 }
 
                 @Override
-                public boolean isFull() {
+                public boolean shouldEndBatch() {
                     return count.get() % recordsAtATime == 0;
                 }
             };

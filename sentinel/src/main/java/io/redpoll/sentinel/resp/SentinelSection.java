@@ -24,7 +24,7 @@ final class SentinelSection implements InfoSection {
     }
 
     @Override
-    public void write(InfoLines to) {
+    public void writeFields(InfoLines to) {
         var state = plane.group().state();
         var pending = scripts.pendingScripts();
         to.addField("sentinel_masters", state.shards().size())

@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
 /// large. So event loops do not take the monitor, but put their messages into a queue.
 final class CommandStream implements Runnable {
     private static final Logger LOG = Logger.getLogger(CommandStream.class.getName());
-    private static final int BATCH_BYTES = 128 << 10;
+    private static final int JOURNAL_READ_BATCH_BYTES = 128 << 10;
 
     /// Under a memory limit, pieces are so large that the C library gives their memory back at once.
-    private static final int PIECE_BYTES = MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
+    private static final int BACKLOG_CHUNK_BYTES = MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
 
     private static final int LARGE_RECORD_BYTES = 1 << 20;
     private static final long IDLE_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
@@ -55,7 +55,7 @@ final class CommandStream implements Runnable {
     /// The heap of a command that waits for the thread.
     private static final int QUEUED_COMMAND_HEAP_BYTES = 200;
 
-    private static final byte[] GETACK =
+    private static final byte[] GETACK_COMMAND =
             "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private final String replicationId;
@@ -63,9 +63,9 @@ final class CommandStream implements Runnable {
     private final LongSupplier backlogBytes;
     private final BacklogLimits backlogLimits = new BacklogLimits(MemoryCeiling.PROCESS);
     private final MonotonicClock clock;
-    private final MemoryThrottle throttle;
-    private final RecordText recordConverter = new RecordText();
-    private final RecordText.Sink sink = new RecordText.Sink() {
+    private final MemoryThrottle memoryThrottle;
+    private final RecordText recordToCommandConverter = new RecordText();
+    private final RecordText.Sink backlogSink = new RecordText.Sink() {
         @Override
         public void put(byte[] bytes) {
             append(bytes);
@@ -76,7 +76,7 @@ final class CommandStream implements Runnable {
             append(address, length);
         }
     };
-    private final Thread thread;
+    private final Thread journalReaderThread;
 
     /// Commands that are not in the journal, until the thread adds them to the stream.
     private final Queue<ByteBuf> queuedCommands = new ConcurrentLinkedQueue<>();
@@ -92,21 +92,21 @@ final class CommandStream implements Runnable {
     private final List<Joining> joiningReplicas = new ArrayList<>();
     private final long[] mappedStreamOffsets = new long[OFFSET_MAPPINGS_MAX];
     private final long[] mappedJournalPositions = new long[OFFSET_MAPPINGS_MAX];
-    private long mappingCount;
-    private Piece firstPiece;
-    private Piece lastPiece;
+    private long offsetMappingCount;
+    private Piece oldestBacklogChunk;
+    private Piece newestBacklogChunk;
     private long endOffset;
-    private long journalPosition;
+    private long convertedJournalPosition;
     private long largestRecordBytes;
     private long largestRecordEndOffset;
-    private long ackRequestPosition;
+    private long pendingGetAckJournalPosition;
 
-    private record Joining(PsyncReplica replica, long position) {}
+    private record Joining(PsyncReplica replica, long startJournalPosition) {}
 
     /// Some bytes of the stream. Only the last piece grows.
     private static final class Piece {
         final long startOffset;
-        final ByteBuf bytes = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, PIECE_BYTES);
+        final ByteBuf bytes = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, BACKLOG_CHUNK_BYTES);
 
         @Nullable
         Piece next;
@@ -123,15 +123,15 @@ final class CommandStream implements Runnable {
     /// A replica's position in the stream. Guarded by the stream's monitor.
     static final class Cursor {
         private Piece piece;
-        private int indexInPiece;
+        private int offsetInChunk;
 
-        private Cursor(Piece piece, int indexInPiece) {
+        private Cursor(Piece piece, int offsetInChunk) {
             this.piece = piece;
-            this.indexInPiece = indexInPiece;
+            this.offsetInChunk = offsetInChunk;
         }
 
         long offset() {
-            return piece.startOffset + indexInPiece;
+            return piece.startOffset + offsetInChunk;
         }
     }
 
@@ -143,17 +143,18 @@ final class CommandStream implements Runnable {
         this.journalReader = journalReader;
         this.backlogBytes = backlogBytes;
         this.clock = clock;
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, clock);
-        this.journalPosition = journalReader.endPosition();
-        this.endOffset = journalPosition;
-        this.firstPiece = new Piece(endOffset);
-        this.lastPiece = firstPiece;
+        this.memoryThrottle = new MemoryThrottle(MemoryCeiling.PROCESS, clock);
+        this.convertedJournalPosition = journalReader.endPosition();
+        this.endOffset = convertedJournalPosition;
+        this.oldestBacklogChunk = new Piece(endOffset);
+        this.newestBacklogChunk = oldestBacklogChunk;
         recordOffsetMapping();
-        this.thread = Thread.ofPlatform().name("replica-stream").daemon().unstarted(this);
+        this.journalReaderThread =
+                Thread.ofPlatform().name("replica-stream").daemon().unstarted(this);
     }
 
     void start() {
-        thread.start();
+        journalReaderThread.start();
     }
 
     String replicationId() {
@@ -168,14 +169,14 @@ final class CommandStream implements Runnable {
     /// replica gets the offset when the stream reaches it.
     ///
     /// @return false if the stream has ended
-    synchronized boolean addReplica(PsyncReplica replica, long from) {
+    synchronized boolean addReplica(PsyncReplica replica, long startJournalPosition) {
         if (isEnded) {
             return false;
         }
         removeReplica(replica);
-        joiningReplicas.add(new Joining(replica, from));
+        joiningReplicas.add(new Joining(replica, startJournalPosition));
         hasNoReplicas = false;
-        startJoiningReplicas(journalPosition);
+        startJoiningReplicas(convertedJournalPosition);
         return true;
     }
 
@@ -183,10 +184,13 @@ final class CommandStream implements Runnable {
     ///
     /// @return false if the bytes after it are not in memory any more, or do not exist yet
     synchronized boolean tryResumeReplica(PsyncReplica replica, String requestedId, long offset) {
-        if (isEnded || !replicationId.equals(requestedId) || offset < firstPiece.startOffset || offset > endOffset) {
+        if (isEnded
+                || !replicationId.equals(requestedId)
+                || offset < oldestBacklogChunk.startOffset
+                || offset > endOffset) {
             return false;
         }
-        var piece = firstPiece;
+        var piece = oldestBacklogChunk;
         for (var next = piece.next; next != null && offset > piece.endOffset(); next = piece.next) {
             piece = next;
         }
@@ -200,7 +204,7 @@ final class CommandStream implements Runnable {
         replicas.remove(replica);
         joiningReplicas.removeIf(each -> each.replica == replica);
         hasNoReplicas = replicas.isEmpty() && joiningReplicas.isEmpty();
-        freeSentPieces(0);
+        trimBacklog(0);
     }
 
     boolean hasNoReplicas() {
@@ -209,28 +213,28 @@ final class CommandStream implements Runnable {
 
     /// Returns up to `bytesMax` bytes from a replica's position, and advances that position; null if there are no new
     /// bytes. The caller must release the buffer.
-    synchronized @Nullable ByteBuf takeBytes(Cursor cursor, int bytesMax) {
+    synchronized @Nullable ByteBuf readBytesAndAdvance(Cursor cursor, int bytesMax) {
         var piece = cursor.piece;
         var next = piece.next;
-        if (cursor.indexInPiece == piece.bytes.writerIndex() && next != null) {
+        if (cursor.offsetInChunk == piece.bytes.writerIndex() && next != null) {
             piece = next;
             cursor.piece = piece;
-            cursor.indexInPiece = 0;
+            cursor.offsetInChunk = 0;
         }
-        int length = Math.min(bytesMax, piece.bytes.writerIndex() - cursor.indexInPiece);
+        int length = Math.min(bytesMax, piece.bytes.writerIndex() - cursor.offsetInChunk);
         if (length == 0 || isEnded) {
             return null;
         }
-        var taken = piece.bytes.retainedSlice(cursor.indexInPiece, length);
-        cursor.indexInPiece += length;
-        return taken;
+        var slice = piece.bytes.retainedSlice(cursor.offsetInChunk, length);
+        cursor.offsetInChunk += length;
+        return slice;
     }
 
     /// How many bytes a replica's position is behind the end of the stream. The largest record is not counted, so that
     /// a single value larger than `client-output-buffer-limit` does not make a replica count as slow.
     synchronized long lagBytes(Cursor cursor) {
-        long behind = unsentBytes(cursor);
-        return cursor.offset() < largestRecordEndOffset ? Math.max(0, behind - largestRecordBytes) : behind;
+        long unsentBytes = unsentBytes(cursor);
+        return cursor.offset() < largestRecordEndOffset ? Math.max(0, unsentBytes - largestRecordBytes) : unsentBytes;
     }
 
     synchronized long endOffset() {
@@ -239,12 +243,12 @@ final class CommandStream implements Runnable {
 
     /// Bytes in memory.
     synchronized long bufferedBytes() {
-        return endOffset - firstPiece.startOffset;
+        return endOffset - oldestBacklogChunk.startOffset;
     }
 
     /// The journal position that corresponds to an offset in the stream; 0 if it is no longer known.
     synchronized long journalPositionAt(long offset) {
-        for (long i = mappingCount - 1; i >= Math.max(0, mappingCount - OFFSET_MAPPINGS_MAX); i--) {
+        for (long i = offsetMappingCount - 1; i >= Math.max(0, offsetMappingCount - OFFSET_MAPPINGS_MAX); i--) {
             int index = (int) (i % OFFSET_MAPPINGS_MAX);
             if (mappedStreamOffsets[index] <= offset) {
                 return mappedJournalPositions[index];
@@ -291,14 +295,14 @@ final class CommandStream implements Runnable {
 
     private synchronized boolean appendQueuedCommands() {
         boolean hasAppended = false;
-        long endMax = endOffset + LARGE_RECORD_BYTES;
+        long endOffsetMax = endOffset + LARGE_RECORD_BYTES;
         for (var command = pollQueuedCommand(); command != null; command = pollQueuedCommand()) {
             if (!hasNoReplicas) {
                 append(command.memoryAddress() + command.readerIndex(), command.readableBytes());
                 hasAppended = true;
             }
             command.release();
-            if (endOffset >= endMax) {
+            if (endOffset >= endOffsetMax) {
                 break;
             }
         }
@@ -309,16 +313,16 @@ final class CommandStream implements Runnable {
     }
 
     /// Asks all replicas for their offset, once everything up to a position of the journal was sent to them.
-    void askForAcknowledgements(long upTo) {
-        boolean now;
+    void askForAcknowledgements(long journalPositionToAck) {
+        boolean isAlreadyInStream;
         synchronized (this) {
-            now = upTo <= journalPosition;
-            if (!now) {
-                ackRequestPosition = Math.max(ackRequestPosition, upTo);
+            isAlreadyInStream = journalPositionToAck <= convertedJournalPosition;
+            if (!isAlreadyInStream) {
+                pendingGetAckJournalPosition = Math.max(pendingGetAckJournalPosition, journalPositionToAck);
             }
         }
-        if (now) {
-            enqueueCommand(GETACK);
+        if (isAlreadyInStream) {
+            enqueueCommand(GETACK_COMMAND);
         }
     }
 
@@ -346,54 +350,56 @@ final class CommandStream implements Runnable {
     }
 
     private boolean readJournal() {
-        boolean found = journalReader.pollFrames(BATCH_BYTES);
+        boolean hasRecords = journalReader.pollFrames(JOURNAL_READ_BATCH_BYTES);
         if (journalReader.polledBytes() < LARGE_RECORD_BYTES) {
             appendJournalRecords();
-            return found;
+            return hasRecords;
         }
-        freeSentPieces(journalReader.polledBytes());
-        throttle.awaitRoom(journalReader.polledBytes());
-        try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (room.releaseAndTryReserve(journalReader.polledBytes())) {
+        trimBacklog(journalReader.polledBytes());
+        memoryThrottle.awaitRoom(journalReader.polledBytes());
+        try (var memoryReservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            if (memoryReservation.releaseAndTryReserve(journalReader.polledBytes())) {
                 appendJournalRecords();
             } else {
                 end("there is no memory to send a write of %d bytes".formatted(journalReader.polledBytes()));
             }
         }
-        return found;
+        return hasRecords;
     }
 
     private synchronized void appendJournalRecords() {
-        long from = journalReader.position();
+        long batchJournalPosition = journalReader.position();
         long address = journalReader.polledAddress();
-        for (int at = 0; at < journalReader.polledBytes() && !isEnded; at += Frame.totalBytes(address + at)) {
-            startJoiningReplicas(from + at);
-            recordConverter.writeAsCommands(address + at, sink);
-            trackLargestRecord(Frame.payloadLength(address + at));
+        for (int frameOffset = 0;
+                frameOffset < journalReader.polledBytes() && !isEnded;
+                frameOffset += Frame.totalBytes(address + frameOffset)) {
+            startJoiningReplicas(batchJournalPosition + frameOffset);
+            recordToCommandConverter.writeAsCommands(address + frameOffset, backlogSink);
+            trackLargestRecord(Frame.payloadLength(address + frameOffset));
         }
-        journalPosition = journalReader.endPosition();
-        startJoiningReplicas(journalPosition);
+        convertedJournalPosition = journalReader.endPosition();
+        startJoiningReplicas(convertedJournalPosition);
         if (journalReader.polledBytes() > 0) {
             recordOffsetMapping();
         }
-        if (ackRequestPosition > 0 && ackRequestPosition <= journalPosition) {
-            ackRequestPosition = 0;
-            append(GETACK);
+        if (pendingGetAckJournalPosition > 0 && pendingGetAckJournalPosition <= convertedJournalPosition) {
+            pendingGetAckJournalPosition = 0;
+            append(GETACK_COMMAND);
             recordOffsetMapping();
         }
     }
 
     /// Frees the pieces that are not needed any more. If memory is short, disconnects slow replicas.
     private void enforceBacklogLimits() {
-        freeSentPieces(0);
-        boolean isGraceOver = backlogLimits.isLargeRecordGraceOver(clock.nowNs());
-        long lagMax = backlogLimits.lagBytesMax();
-        if (lagMax == Long.MAX_VALUE) {
+        trimBacklog(0);
+        boolean isLargeRecordGraceOver = backlogLimits.isLargeRecordGraceOver(clock.nowNs());
+        long lagBytesMax = backlogLimits.lagBytesMax();
+        if (lagBytesMax == Long.MAX_VALUE) {
             return;
         }
         for (var replica : replicas()) {
             var cursor = replica.cursor();
-            if (cursor != null && (isGraceOver ? unsentBytes(cursor) : lagBytes(cursor)) > lagMax) {
+            if (cursor != null && (isLargeRecordGraceOver ? unsentBytes(cursor) : lagBytes(cursor)) > lagBytesMax) {
                 replica.disconnect("it is too far behind for the memory that is left");
             }
         }
@@ -403,83 +409,85 @@ final class CommandStream implements Runnable {
         return endOffset - cursor.offset();
     }
 
-    private void trackLargestRecord(int bytes) {
-        if (bytes >= LARGE_RECORD_BYTES
-                && (bytes >= largestRecordBytes || firstPiece.startOffset >= largestRecordEndOffset)) {
-            largestRecordBytes = bytes;
+    private void trackLargestRecord(int recordBytes) {
+        if (recordBytes >= LARGE_RECORD_BYTES
+                && (recordBytes >= largestRecordBytes || oldestBacklogChunk.startOffset >= largestRecordEndOffset)) {
+            largestRecordBytes = recordBytes;
             largestRecordEndOffset = endOffset;
         }
     }
 
     /// Starts to send the stream to the replicas that were waiting for this position. The next record repeats SELECT,
     /// because these replicas do not know which database is selected.
-    private void startJoiningReplicas(long at) {
+    private void startJoiningReplicas(long reachedJournalPosition) {
         for (var each : List.copyOf(joiningReplicas)) {
-            if (each.position <= at) {
+            if (each.startJournalPosition <= reachedJournalPosition) {
                 joiningReplicas.remove(each);
                 replicas.add(each.replica);
-                recordConverter.resetSelectedDb();
-                each.replica.startStreamingAt(new Cursor(lastPiece, lastPiece.bytes.writerIndex()));
+                recordToCommandConverter.resetSelectedDb();
+                each.replica.startStreamingAt(new Cursor(newestBacklogChunk, newestBacklogChunk.bytes.writerIndex()));
             }
         }
     }
 
     private void append(byte[] bytes) {
-        for (int done = 0; done < bytes.length; ) {
-            var piece = writablePiece();
-            int length = Math.min(bytes.length - done, piece.bytes.writableBytes());
-            piece.bytes.writeBytes(bytes, done, length);
-            done += length;
+        for (int copiedBytes = 0; copiedBytes < bytes.length; ) {
+            var piece = writableChunk();
+            int length = Math.min(bytes.length - copiedBytes, piece.bytes.writableBytes());
+            piece.bytes.writeBytes(bytes, copiedBytes, length);
+            copiedBytes += length;
             endOffset += length;
         }
     }
 
     private void append(long address, int bytes) {
-        for (int done = 0; done < bytes; ) {
-            var piece = writablePiece();
-            int length = Math.min(bytes - done, piece.bytes.writableBytes());
-            int to = piece.bytes.writerIndex();
-            Memory.copy(address + done, piece.bytes.memoryAddress() + to, length);
-            piece.bytes.writerIndex(to + length);
-            done += length;
+        for (int copiedBytes = 0; copiedBytes < bytes; ) {
+            var piece = writableChunk();
+            int length = Math.min(bytes - copiedBytes, piece.bytes.writableBytes());
+            int writeIndex = piece.bytes.writerIndex();
+            Memory.copy(address + copiedBytes, piece.bytes.memoryAddress() + writeIndex, length);
+            piece.bytes.writerIndex(writeIndex + length);
+            copiedBytes += length;
             endOffset += length;
         }
     }
 
-    private Piece writablePiece() {
-        var piece = lastPiece;
+    private Piece writableChunk() {
+        var piece = newestBacklogChunk;
         if (!piece.bytes.isWritable()) {
             piece = new Piece(endOffset);
-            lastPiece.next = piece;
-            lastPiece = piece;
+            newestBacklogChunk.next = piece;
+            newestBacklogChunk = piece;
         }
         return piece;
     }
 
     /// Records which journal position corresponds to the current end of the stream.
     private void recordOffsetMapping() {
-        int index = (int) (mappingCount % OFFSET_MAPPINGS_MAX);
+        int index = (int) (offsetMappingCount % OFFSET_MAPPINGS_MAX);
         mappedStreamOffsets[index] = endOffset;
-        mappedJournalPositions[index] = journalPosition;
-        mappingCount++;
+        mappedJournalPositions[index] = convertedJournalPosition;
+        offsetMappingCount++;
     }
 
     /// @param neededBytes memory that is about to be filled
-    private synchronized void freeSentPieces(long neededBytes) {
-        if (isEnded || firstPiece.next == null) {
+    private synchronized void trimBacklog(long neededBytes) {
+        if (isEnded || oldestBacklogChunk.next == null) {
             return;
         }
-        long backlogFrom = endOffset
+        long backlogStartOffset = endOffset
                 - Math.min(backlogBytes.getAsLong(), backlogLimits.backlogBytesMax(bufferedBytes() - neededBytes));
-        for (var next = firstPiece.next;
-                next != null && firstPiece.endOffset() <= backlogFrom && !isPieceNeeded(firstPiece);
-                next = firstPiece.next) {
-            firstPiece.bytes.release();
-            firstPiece = next;
+        for (var next = oldestBacklogChunk.next;
+                next != null
+                        && oldestBacklogChunk.endOffset() <= backlogStartOffset
+                        && !isChunkNeededByReplica(oldestBacklogChunk);
+                next = oldestBacklogChunk.next) {
+            oldestBacklogChunk.bytes.release();
+            oldestBacklogChunk = next;
         }
     }
 
-    private boolean isPieceNeeded(Piece piece) {
+    private boolean isChunkNeededByReplica(Piece piece) {
         for (var replica : replicas) {
             var cursor = replica.cursor();
             if (cursor != null && cursor.piece == piece) {
@@ -501,23 +509,23 @@ final class CommandStream implements Runnable {
 
     /// Ends the stream and disconnects all replicas, because the data from now on has another history.
     void end(String reason) {
-        List<PsyncReplica> left;
+        List<PsyncReplica> replicasToDisconnect;
         synchronized (this) {
             if (isEnded) {
                 return;
             }
             isEnded = true;
-            left = new ArrayList<>(replicas);
-            joiningReplicas.forEach(each -> left.add(each.replica));
+            replicasToDisconnect = new ArrayList<>(replicas);
+            joiningReplicas.forEach(each -> replicasToDisconnect.add(each.replica));
         }
-        left.forEach(replica -> replica.disconnect(reason));
+        replicasToDisconnect.forEach(replica -> replica.disconnect(reason));
         journalReader.wakeIfAwaitingAppend();
     }
 
     private synchronized void close() {
         journalReader.close();
         dropQueuedCommands();
-        for (@Nullable Piece piece = firstPiece; piece != null; piece = piece.next) {
+        for (@Nullable Piece piece = oldestBacklogChunk; piece != null; piece = piece.next) {
             piece.bytes.release();
         }
         replicas.clear();
@@ -527,6 +535,6 @@ final class CommandStream implements Runnable {
 
     /// Returns when the stream does not read the journal any more.
     void awaitEnd() throws InterruptedException {
-        thread.join();
+        journalReaderThread.join();
     }
 }

@@ -58,8 +58,8 @@ final class PsyncLink implements MasterLink {
     private static final int READ_BUFFER_BYTES = 64 << 10;
     private static final int CONNECT_TIMEOUT_MS_MAX = 5_000;
     private static final RespClient.Buffers CLIENT_BUFFERS = new RespClient.Buffers(64 << 10, 0);
-    private static final long RETRY_MS_MIN = 100;
-    private static final long RETRY_MS_MAX = 1_000;
+    private static final long RETRY_DELAY_MS_MIN = 100;
+    private static final long RETRY_DELAY_MS_MAX = 1_000;
 
     /// The longest pause after a failed full resynchronization, because each attempt makes the master save all its
     /// data.
@@ -72,10 +72,10 @@ final class PsyncLink implements MasterLink {
     private static final String ANNOUNCED_VALKEY_VERSION = "9.0.0";
 
     private final RedisMasters redisMasters;
-    private final DataReplacement replacement;
-    private final LocalData data;
+    private final DataReplacement dataReplacement;
+    private final LocalData localDataset;
     private final DataLossPolicy dataLossPolicy;
-    private final Thread thread;
+    private final Thread linkThread;
 
     private volatile Master master;
     private volatile FeedReceiver.Link linkState = FeedReceiver.Link.CONNECT;
@@ -86,12 +86,12 @@ final class PsyncLink implements MasterLink {
     /// Whether REPLICAOF has named this master and no connection to it has succeeded since.
     private volatile boolean isNewlyConfigured;
 
-    private volatile long epoch;
+    private volatile long localEpoch;
     private volatile long lastHeardAtNs;
     private volatile long downSinceNs;
     private volatile String lastWarning = "";
     private volatile long syncReceivedBytes;
-    private volatile RedisPosition position;
+    private volatile RedisPosition masterStreamPosition;
 
     /// The replication id of the data here. Unlike the position, it stays known if the stream cannot be continued.
     private String replicationId;
@@ -101,59 +101,59 @@ final class PsyncLink implements MasterLink {
 
     // Used only by the link's thread.
     private final MasterStreamApplier applier;
-    private final ReassemblyBuffer buffer = new ReassemblyBuffer();
-    private final MemoryThrottle throttle;
-    private long retryDelayMs = RETRY_MS_MIN;
+    private final ReassemblyBuffer receivedCommandsBuffer = new ReassemblyBuffer();
+    private final MemoryThrottle memoryThrottle;
+    private long retryDelayMs = RETRY_DELAY_MS_MIN;
 
     /// The pause before the next attempt if the last full resynchronization failed; otherwise 0.
     private long fullSyncRetryDelayMs;
 
     // Used only by the thread that acknowledges.
-    private long offsetAwaitingFsync;
+    private long streamOffsetAwaitingFsync;
     private long journalEndAwaitingFsync;
     private long durableOffset;
 
     /// @param hasCompleteCopy whether the data here is complete, though possibly old
-    /// @param position the position up to which this node has the data of a Redis server
+    /// @param masterStreamPosition the position up to which this node has the data of a Redis server
     PsyncLink(
             RedisMasters redisMasters,
-            DataReplacement replacement,
+            DataReplacement dataReplacement,
             Master master,
             boolean hasCompleteCopy,
-            RedisPosition position,
+            RedisPosition masterStreamPosition,
             DataLossPolicy dataLossPolicy) {
         this.dataLossPolicy = dataLossPolicy;
         this.redisMasters = redisMasters;
-        this.replacement = replacement;
-        this.data = redisMasters.data();
+        this.dataReplacement = dataReplacement;
+        this.localDataset = redisMasters.localDataset();
         this.master = master;
-        this.isNewlyConfigured = master.mayReplaceData();
+        this.isNewlyConfigured = master.mayReplaceReplicaData();
         this.hasCompleteCopy = hasCompleteCopy;
-        this.position = position;
-        this.replicationId = position.replicationId();
-        this.hasMasterData = position.isKnown();
-        this.epoch = data.journal().epochHistory().epoch();
+        this.masterStreamPosition = masterStreamPosition;
+        this.replicationId = masterStreamPosition.replicationId();
+        this.hasMasterData = masterStreamPosition.isKnown();
+        this.localEpoch = localDataset.journal().epochHistory().epoch();
         this.applier = redisMasters.applier();
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
-        this.lastHeardAtNs = data.monotonicClock().nowNs();
+        this.memoryThrottle = new MemoryThrottle(MemoryCeiling.PROCESS, localDataset.monotonicClock());
+        this.lastHeardAtNs = localDataset.monotonicClock().nowNs();
         this.downSinceNs = lastHeardAtNs;
-        this.thread = Thread.ofPlatform().daemon().name("master-link").unstarted(this::run);
+        this.linkThread = Thread.ofPlatform().daemon().name("master-link").unstarted(this::run);
     }
 
     @Override
     public void start() {
-        thread.start();
+        linkThread.start();
     }
 
     @Override
     public void stop() {
         isStopped = true;
         closeConnection();
-        LockSupport.unpark(thread);
+        LockSupport.unpark(linkThread);
         boolean isInterrupted = false;
-        while (thread.isAlive()) {
+        while (linkThread.isAlive()) {
             try {
-                thread.join();
+                linkThread.join();
             } catch (InterruptedException e) {
                 isInterrupted = true;
             }
@@ -161,7 +161,7 @@ final class PsyncLink implements MasterLink {
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
-        redisMasters.onLinkStopped(position);
+        redisMasters.onLinkStopped(masterStreamPosition);
     }
 
     private void closeConnection() {
@@ -186,8 +186,8 @@ final class PsyncLink implements MasterLink {
                     if (!(e instanceof IllegalStateException) && !lastWarning.equals(ErrorText.of(e))) {
                         LOG.log(Level.SEVERE, "Replication from " + master + " has met a bug in Redpoll", e);
                     }
-                    position = RedisPosition.NONE; // the same bytes would fail again
-                    if (data.recovery().missingWrites().hasAny()) {
+                    masterStreamPosition = RedisPosition.NONE; // the same bytes would fail again
+                    if (localDataset.recovery().missingWrites().hasAny()) {
                         hasCompleteCopy = false;
                     }
                     warnOnce(ErrorText.of(e));
@@ -199,25 +199,27 @@ final class PsyncLink implements MasterLink {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            buffer.close();
+            receivedCommandsBuffer.close();
         }
     }
 
     private void onDisconnected() {
         closeConnection();
-        buffer.clear();
+        receivedCommandsBuffer.clear();
         applier.reset(0); // frees an open transaction
         if (linkState == FeedReceiver.Link.CONNECTED) {
-            downSinceNs = data.monotonicClock().nowNs();
+            downSinceNs = localDataset.monotonicClock().nowNs();
         }
         linkState = FeedReceiver.Link.CONNECT;
     }
 
     private void waitBeforeRetry() {
-        long untilNs = data.monotonicClock().nowNs()
+        long retryAtNs = localDataset.monotonicClock().nowNs()
                 + TimeUnit.MILLISECONDS.toNanos(Math.max(retryDelayMs, fullSyncRetryDelayMs));
-        while (!isStopped && data.monotonicClock().nowNs() - untilNs < 0) {
-            data.monotonicClock().parkNs(this, untilNs - data.monotonicClock().nowNs());
+        while (!isStopped && localDataset.monotonicClock().nowNs() - retryAtNs < 0) {
+            localDataset
+                    .monotonicClock()
+                    .parkNs(this, retryAtNs - localDataset.monotonicClock().nowNs());
         }
     }
 
@@ -234,35 +236,35 @@ final class PsyncLink implements MasterLink {
         var config = redisMasters.config();
         int timeoutMs =
                 (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.replicationTimeoutSeconds()));
-        retryDelayMs = Math.min(RETRY_MS_MAX, retryDelayMs * 2);
+        retryDelayMs = Math.min(RETRY_DELAY_MS_MAX, retryDelayMs * 2);
         var plainSocket = new OutgoingSocket();
         socket = plainSocket;
         if (isStopped) {
             return;
         }
         var address = new HostAndPort(master.host(), master.port());
-        int connectMs = Math.min(CONNECT_TIMEOUT_MS_MAX, timeoutMs);
+        int connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS_MAX, timeoutMs);
         try (var connection = RespClient.connect(
                 plainSocket,
                 HostLookups.FOR_KNOWN_HOSTS,
                 address,
-                connectMs,
+                connectTimeoutMs,
                 redisMasters.tls()::encryptIfConfigured,
                 CLIENT_BUFFERS)) {
             login(connection, config);
-            var kind = sendAndReadLine(connection, "REPLCONF", SyncCommands.HAS_KEYS_OPTION, "1");
-            if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS_ERROR)) {
-                redisMasters.switchToGrpc(this, kind.startsWith("+"));
+            var hasKeysReply = sendAndReadLine(connection, "REPLCONF", SyncCommands.HAS_KEYS_OPTION, "1");
+            if (hasKeysReply.startsWith("+") || hasKeysReply.endsWith(SyncCommands.NO_KEYS_ERROR)) {
+                redisMasters.switchToGrpc(this, hasKeysReply.startsWith("+"));
                 throw new IOException("it is a Redpoll node now, switching to gRPC");
             }
             handshake(connection, config);
             connection.setTimeoutMs(timeoutMs);
             requestPsync(connection);
-            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> sendPeriodicAcks(connection));
+            var ackThread = Thread.ofVirtual().name("master-ack").start(() -> sendPeriodicAcks(connection));
             try {
                 receiveCommands(connection);
             } finally {
-                acknowledging.interrupt(); // it would keep the connection's buffers for another second
+                ackThread.interrupt(); // it would keep the connection's buffers for another second
             }
         }
     }
@@ -296,17 +298,18 @@ final class PsyncLink implements MasterLink {
 
     /// Asks for the commands that are missing here. If the master does not have them any more, asks for all data.
     private void requestPsync(RespClient connection) throws IOException, InterruptedException {
-        var known = position;
-        var reply = known.isKnown()
-                ? sendAndReadLine(connection, "PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
+        var knownPosition = masterStreamPosition;
+        var reply = knownPosition.isKnown()
+                ? sendAndReadLine(
+                        connection, "PSYNC", knownPosition.replicationId(), Long.toString(knownPosition.offset() + 1))
                 : sendAndReadLine(connection, "PSYNC", "?", "-1");
         var words = reply.split(" ", -1);
-        if (words[0].equals("+CONTINUE") && known.isKnown()) {
-            position = words.length > 1 ? known.withReplicationId(words[1]) : known;
+        if (words[0].equals("+CONTINUE") && knownPosition.isKnown()) {
+            masterStreamPosition = words.length > 1 ? knownPosition.withReplicationId(words[1]) : knownPosition;
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from offset {1}",
-                    new Object[] {master, Long.toString(known.offset())});
+                    new Object[] {master, Long.toString(knownPosition.offset())});
             onSynchronized();
         } else if (words[0].equals("+FULLRESYNC") && words.length >= 3 && words[2].matches("[0-9]{1,18}")) {
             linkState = FeedReceiver.Link.SYNC;
@@ -320,78 +323,86 @@ final class PsyncLink implements MasterLink {
     }
 
     private void onSynchronized() {
-        applier.reset(position.database());
-        replicationId = position.replicationId();
+        applier.reset(masterStreamPosition.selectedDatabase());
+        replicationId = masterStreamPosition.replicationId();
         linkState = FeedReceiver.Link.CONNECTED;
         hasMasterData = true;
         isNewlyConfigured = false;
         hasCompleteCopy = true;
         lastWarning = "";
-        retryDelayMs = RETRY_MS_MIN;
+        retryDelayMs = RETRY_DELAY_MS_MIN;
         fullSyncRetryDelayMs = 0;
-        dataLossPolicy.reset();
-        data.servingState().liftRestrictions(ServingState.STALE_REPLICA);
+        dataLossPolicy.allowReadsAgain();
+        localDataset.servingState().liftRestrictions(ServingState.STALE_REPLICA);
     }
 
     /// Receives an RDB file, loads it next to the current data, and then replaces the current data. If there is no
     /// memory for both, deletes the current data and loads the file again.
-    private void runFullSync(RespClient connection, RedisPosition next) throws IOException, InterruptedException {
-        fullSyncRetryDelayMs = Math.clamp(fullSyncRetryDelayMs * 2, RETRY_MS_MAX, FULL_SYNC_RETRY_MS_MAX);
-        var path = data.recovery().receivedRdbPath();
+    private void runFullSync(RespClient connection, RedisPosition positionAfterSync)
+            throws IOException, InterruptedException {
+        fullSyncRetryDelayMs = Math.clamp(fullSyncRetryDelayMs * 2, RETRY_DELAY_MS_MAX, FULL_SYNC_RETRY_MS_MAX);
+        var rdbPath = localDataset.recovery().receivedRdbPath();
         var database = new AtomicInteger();
         try {
-            receiveRdbFile(connection, path);
-            var heartbeats = Thread.ofVirtual().name("master-ack").start(() -> sendHeartbeats(connection));
-            var newKeyspace = data.recovery().newKeyspace();
+            receiveRdbFile(connection, rdbPath);
+            var heartbeatThread = Thread.ofVirtual().name("master-ack").start(() -> sendHeartbeats(connection));
+            var newKeyspace = localDataset.recovery().newKeyspace();
             try {
-                if (!loadAndReplaceData(path, newKeyspace, next, database::set)) {
+                if (!loadAndReplaceData(rdbPath, newKeyspace, positionAfterSync, database::set)) {
                     throw new IOException("replication was ended");
                 }
             } finally {
                 newKeyspace.close();
-                heartbeats.interrupt();
+                heartbeatThread.interrupt();
             }
         } finally {
-            redisMasters.disk().delete(path);
+            redisMasters.disk().delete(rdbPath);
         }
-        position = next.advancedBy(0, database.get());
+        masterStreamPosition = positionAfterSync.advancedBy(0, database.get());
         LOG.log(Level.INFO, "MASTER <-> REPLICA sync: {0} keys as of offset {1} of {2}", new Object[] {
-            Long.toString(data.keyCount()), Long.toString(next.offset()), master
+            Long.toString(localDataset.keyCount()), Long.toString(positionAfterSync.offset()), master
         });
     }
 
     /// @return false if it was cancelled, so that nothing was changed
-    private boolean loadAndReplaceData(Path path, Keyspace newKeyspace, RedisPosition next, IntConsumer database)
+    private boolean loadAndReplaceData(
+            Path rdbPath, Keyspace newKeyspace, RedisPosition positionAfterSync, IntConsumer onStreamDatabase)
             throws IOException, InterruptedException {
-        boolean[] isFull = {false};
+        boolean[] isOutOfMemory = {false};
         BooleanSupplier isCancelled = () -> {
             // An empty file must reach the check for a master that has lost its data.
-            isFull[0] = !data.recovery().reloader().hasMemoryFor(0) && hasKeys(newKeyspace);
-            return isStopped || isFull[0];
+            isOutOfMemory[0] = !localDataset.recovery().reloader().hasMemoryFor(0) && hasKeys(newKeyspace);
+            return isStopped || isOutOfMemory[0];
         };
         List<byte[]> libraries;
         newKeyspace.loadLimit().beginReplication();
         try {
-            libraries = data.recovery().loader().loadReceivedRdb(path, newKeyspace, isCancelled, database);
+            libraries = localDataset
+                    .recovery()
+                    .loader()
+                    .loadReceivedRdb(rdbPath, newKeyspace, isCancelled, onStreamDatabase);
         } catch (IOException | ReplicaFullException e) {
-            if (!isFull[0] && !newKeyspace.loadLimit().isExceeded()) {
+            if (!isOutOfMemory[0] && !newKeyspace.loadLimit().isExceeded()) {
                 throw e;
             }
             newKeyspace.deleteAll();
             newKeyspace.loadLimit().beginReplication();
-            return replacement.runAfterDeletion(
+            return dataReplacement.deleteOldDataThenLoad(
                     newKeyspace,
                     prepareNewEpoch(),
-                    () -> data.recovery().loader().loadReceivedRdb(path, newKeyspace, () -> false, database),
+                    () -> localDataset
+                            .recovery()
+                            .loader()
+                            .loadReceivedRdb(rdbPath, newKeyspace, () -> false, onStreamDatabase),
                     () -> isStopped);
         }
-        guardAgainstEmptyMaster(newKeyspace, libraries, next);
-        return replacement.run(newKeyspace, prepareNewEpoch(), libraries, () -> isStopped);
+        guardAgainstEmptyMaster(newKeyspace, libraries, positionAfterSync);
+        return dataReplacement.replaceWithLoadedKeyspace(newKeyspace, prepareNewEpoch(), libraries, () -> isStopped);
     }
 
-    private void receiveRdbFile(RespClient connection, Path path) throws IOException {
-        redisMasters.disk().delete(path);
-        try (var file = redisMasters.disk().openForAppend(path);
+    private void receiveRdbFile(RespClient connection, Path rdbPath) throws IOException {
+        redisMasters.disk().delete(rdbPath);
+        try (var file = redisMasters.disk().openForAppend(rdbPath);
                 var out = new BufferedOutputStream(
                         withSyncByteCounting(Channels.newOutputStream(file)), READ_BUFFER_BYTES)) {
             SnapshotTransfer.copySnapshot(connection.in(), out);
@@ -400,31 +411,31 @@ final class PsyncLink implements MasterLink {
 
     private OutputStream withSyncByteCounting(OutputStream out) {
         return new FilterOutputStream(out) {
-            private long received;
+            private long receivedBytes;
 
             @Override
             public void write(byte[] bytes, int from, int length) throws IOException {
                 out.write(bytes, from, length);
-                received += length;
-                syncReceivedBytes = received;
-                lastHeardAtNs = data.monotonicClock().nowNs();
+                receivedBytes += length;
+                syncReceivedBytes = receivedBytes;
+                lastHeardAtNs = localDataset.monotonicClock().nowNs();
             }
         };
     }
 
     /// Protects this node's data from an empty master, which may have lost its data in a restart. The check does not
     /// apply if an operator has just named the master.
-    private void guardAgainstEmptyMaster(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition next)
+    private void guardAgainstEmptyMaster(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition positionAfterSync)
             throws IOException, InterruptedException {
-        boolean isEmpty = libraries.isEmpty() && !hasKeys(newKeyspace);
-        if (isEmpty
+        boolean isMasterEmpty = libraries.isEmpty() && !hasKeys(newKeyspace);
+        if (isMasterEmpty
                 && !mayReplaceLocalData()
-                && data.keyCount() > 0
-                && !next.replicationId().equals(replicationId)
+                && localDataset.keyCount() > 0
+                && !positionAfterSync.replicationId().equals(replicationId)
                 && !dataLossPolicy.tryAllowDataReplacement(master, "it is empty", () -> isStopped)) {
             throw new IOException(
                     "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
-                            .formatted(data.keyCount(), master.host(), master.port()));
+                            .formatted(localDataset.keyCount(), master.host(), master.port()));
         }
     }
 
@@ -444,28 +455,29 @@ final class PsyncLink implements MasterLink {
         long newEpoch = redisMasters.nextEpoch();
         var coordinator = redisMasters.promiseEpoch(newEpoch);
         return () -> {
-            var journal = data.journal();
+            var journal = localDataset.journal();
             journal.resetTo(journal.end(), EpochTable.EMPTY);
             journal.beginEpoch(newEpoch, coordinator);
-            epoch = newEpoch;
+            localEpoch = newEpoch;
         };
     }
 
     private void receiveCommands(RespClient connection) throws IOException, InterruptedException {
-        var part = new byte[READ_BUFFER_BYTES];
+        var readBuffer = new byte[READ_BUFFER_BYTES];
         while (!isStopped) {
-            int read = connection.in().read(part);
-            if (read < 0) {
+            int readBytes = connection.in().read(readBuffer);
+            if (readBytes < 0) {
                 throw new EOFException("the master closed the connection");
             }
-            lastHeardAtNs = data.monotonicClock().nowNs();
-            throttle.awaitRoom(read);
-            buffer.add(part, read);
-            long openBefore = applier.openTransactionBytes();
-            long done = applyBufferedCommands();
-            buffer.discardFirst((int) done);
-            data.keyspace().afterReplicatedWrite();
-            position = position.advancedBy(openBefore + done - applier.openTransactionBytes(), applier.database());
+            lastHeardAtNs = localDataset.monotonicClock().nowNs();
+            memoryThrottle.awaitRoom(readBytes);
+            receivedCommandsBuffer.add(readBuffer, readBytes);
+            long openTransactionBytesBefore = applier.openTransactionBytes();
+            long appliedBytes = applyBufferedCommands();
+            receivedCommandsBuffer.discardLeadingBytes((int) appliedBytes);
+            localDataset.keyspace().afterReplicatedWrite();
+            masterStreamPosition = masterStreamPosition.advancedBy(
+                    openTransactionBytesBefore + appliedBytes - applier.openTransactionBytes(), applier.database());
             if (applier.getAndClearAckRequested()) {
                 sendAcknowledgement(connection);
             }
@@ -476,17 +488,18 @@ final class PsyncLink implements MasterLink {
     private long applyBufferedCommands() throws InterruptedException {
         LoadLimit.requireRoomForMasterData(
                 2 * applier.openTransactionBytes()); // EXEC copies them to its record and to the journal
-        var limit = data.keyspace().loadLimit();
-        limit.beginReplication();
+        var loadLimit = localDataset.keyspace().loadLimit();
+        loadLimit.beginReplication();
         try {
-            long done = applier.applyCompleteCommands(buffer.address(), buffer.size(), () -> isStopped);
-            if (limit.isExceeded()) {
-                data.recovery().missingWrites().onApplyFailed();
+            long appliedBytes = applier.applyCompleteCommands(
+                    receivedCommandsBuffer.address(), receivedCommandsBuffer.size(), () -> isStopped);
+            if (loadLimit.isExceeded()) {
+                localDataset.recovery().missingWrites().onApplyFailed();
                 throw new ReplicaFullException();
             }
-            return done;
+            return appliedBytes;
         } finally {
-            limit.endReplication();
+            loadLimit.endReplication();
         }
     }
 
@@ -495,7 +508,7 @@ final class PsyncLink implements MasterLink {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 connection.sendRaw(new byte[] {'\n'}); // an empty line is not a command
-                data.monotonicClock().parkNs(this, ACK_INTERVAL_NS);
+                localDataset.monotonicClock().parkNs(this, ACK_INTERVAL_NS);
             }
         } catch (IOException e) {
             // The receiving thread gets the same error.
@@ -506,7 +519,7 @@ final class PsyncLink implements MasterLink {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 sendAcknowledgement(connection);
-                data.monotonicClock().parkNs(this, ACK_INTERVAL_NS);
+                localDataset.monotonicClock().parkNs(this, ACK_INTERVAL_NS);
             }
         } catch (IOException e) {
             // The receiving thread gets the same error.
@@ -514,10 +527,10 @@ final class PsyncLink implements MasterLink {
     }
 
     private void sendAcknowledgement(RespClient connection) throws IOException {
-        var offset = Long.toString(position.offset());
-        long durable = durableOffset();
-        if (durable > 0) {
-            connection.send("REPLCONF", "ACK", offset, "FACK", Long.toString(durable));
+        var offset = Long.toString(masterStreamPosition.offset());
+        long durableStreamOffset = durableOffset();
+        if (durableStreamOffset > 0) {
+            connection.send("REPLCONF", "ACK", offset, "FACK", Long.toString(durableStreamOffset));
         } else {
             connection.send("REPLCONF", "ACK", offset);
         }
@@ -527,16 +540,17 @@ final class PsyncLink implements MasterLink {
     /// offset together with the end of the journal. A later call returns that offset once the journal is durable up
     /// to that end.
     private synchronized long durableOffset() {
-        var journal = data.journal();
+        var journal = localDataset.journal();
         if (!journal.file().hasFile()) {
             return 0;
         }
         if (journalEndAwaitingFsync > 0 && journal.file().durable() >= journalEndAwaitingFsync) {
-            durableOffset = offsetAwaitingFsync;
+            durableOffset = streamOffsetAwaitingFsync;
             journalEndAwaitingFsync = 0;
         }
         if (journalEndAwaitingFsync == 0) {
-            offsetAwaitingFsync = position.offset(); // read first, so that all of its writes are already in the journal
+            streamOffsetAwaitingFsync =
+                    masterStreamPosition.offset(); // read first, so that all of its writes are already in the journal
             journalEndAwaitingFsync = journal.end();
         }
         return durableOffset;
@@ -545,7 +559,7 @@ final class PsyncLink implements MasterLink {
     /// This node is the source of its own journal, and begins a new epoch with each full resynchronization.
     @Override
     public @Nullable ReplicationChain upstreamChain() {
-        return linkState == FeedReceiver.Link.CONNECTED ? new ReplicationChain(epoch, List.of()) : null;
+        return linkState == FeedReceiver.Link.CONNECTED ? new ReplicationChain(localEpoch, List.of()) : null;
     }
 
     @Override
@@ -562,7 +576,9 @@ final class PsyncLink implements MasterLink {
     @Override
     public boolean isReusableFor(Master target) {
         return master.hasSameAddress(target)
-                && (linkState == FeedReceiver.Link.CONNECTED || !target.mayReplaceData() || mayReplaceLocalData());
+                && (linkState == FeedReceiver.Link.CONNECTED
+                        || !target.mayReplaceReplicaData()
+                        || mayReplaceLocalData());
     }
 
     @Override
@@ -582,14 +598,14 @@ final class PsyncLink implements MasterLink {
 
     @Override
     public boolean isReplacedDataDurable() {
-        return master.mayReplaceData()
+        return master.mayReplaceReplicaData()
                 && linkState == FeedReceiver.Link.CONNECTED
-                && (data.recovery().appendOnlyFile().writer() == null
-                        || data.journal().file().durable() > 0);
+                && (localDataset.recovery().appendOnlyFile().writer() == null
+                        || localDataset.journal().file().durable() > 0);
     }
 
     @Override
-    public void onDataReplaced() {
+    public void onReplacedDataDurable() {
         master = master.forbiddingDataReplacement();
     }
 
@@ -609,12 +625,12 @@ final class PsyncLink implements MasterLink {
     }
 
     @Override
-    public long syncReceivedBytes() {
+    public long fullSyncReceivedBytes() {
         return syncReceivedBytes;
     }
 
     @Override
     public long replicationOffset(Journal journal) {
-        return position.offset();
+        return masterStreamPosition.offset();
     }
 }

@@ -35,7 +35,7 @@ final class PsyncReplica implements Replica {
     /// Each buffer in the socket's queue takes heap, however short it is.
     private static final int SEND_QUEUE_BUFFERS_MAX = 48;
 
-    private static final int CHUNK_BYTES = 128 << 10;
+    private static final int SEND_CHUNK_BYTES = 128 << 10;
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final PsyncReplicas psyncReplicas;
@@ -45,7 +45,7 @@ final class PsyncReplica implements Replica {
     private final Thread fullSyncThread;
 
     private volatile Stage stage = Stage.WAIT_BGSAVE;
-    private volatile CommandStream.@Nullable Cursor cursor;
+    private volatile CommandStream.@Nullable Cursor streamCursor;
     private volatile long acknowledgedOffset = -1;
     private volatile long receivedPosition;
     private volatile long durablePosition;
@@ -56,13 +56,13 @@ final class PsyncReplica implements Replica {
     private long unsentBytes;
 
     @GuardedBy("this")
-    private int unsentBuffers;
+    private int unsentBufferCount;
 
     /// The place that FULLRESYNC has announced; null before that. Used only by [#fullSyncThread].
-    private CommandStream.@Nullable Cursor fullResyncCursor;
+    private CommandStream.@Nullable Cursor cursorInFullResyncReply;
 
     // Used only by the periodic task.
-    private long slowSinceNs;
+    private long overSoftLimitSinceNs;
 
     /// @param supportsPsync whether it asked by PSYNC, so that it can resume later and acknowledges offsets
     PsyncReplica(PsyncReplicas psyncReplicas, Session session, boolean supportsPsync) {
@@ -87,8 +87,8 @@ final class PsyncReplica implements Replica {
             return handshakeInfo.host();
         }
         var address = session.connection().remoteAddress();
-        int colon = address.lastIndexOf(':');
-        var host = colon < 0 ? address : address.substring(0, colon);
+        int colonIndex = address.lastIndexOf(':');
+        var host = colonIndex < 0 ? address : address.substring(0, colonIndex);
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
     }
 
@@ -137,7 +137,7 @@ final class PsyncReplica implements Replica {
     }
 
     /// Continues from the replica's offset.
-    void continueStream(String reply) {
+    void acceptPartialResync(String reply) {
         leaveStreamIfDisconnected();
         synchronized (this) {
             send(reply);
@@ -149,7 +149,7 @@ final class PsyncReplica implements Replica {
     private void runFullSync() {
         try {
             if (sendSnapshot() && handshakeInfo.wantsOnlySnapshot()) {
-                awaitEmptyQueue(); // the end of the session discards it
+                awaitEmptySendQueue(); // the end of the session discards it
                 session.connection().closeAfterReply();
             }
         } catch (IOException e) {
@@ -175,14 +175,14 @@ final class PsyncReplica implements Replica {
         }
         var contents = new Saver.Contents(!handshakeInfo.excludesKeys(), !handshakeInfo.excludesFunctions(), version);
         boolean needsStream = supportsPsync || !handshakeInfo.wantsOnlySnapshot();
-        var written = psyncReplicas
+        var rdbFile = psyncReplicas
                 .saver()
                 .writeForReplica(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
-        if (written == null) {
+        if (rdbFile == null) {
             disconnect("the data could not be written: the log says why");
             return false;
         }
-        try (var file = written) {
+        try (var file = rdbFile) {
             if (needsStream && !awaitFullResyncReply()) {
                 return false;
             }
@@ -211,7 +211,7 @@ final class PsyncReplica implements Replica {
 
     /// Called at the moment of the snapshot, under all slot locks.
     private void joinStream() {
-        cursor = null;
+        streamCursor = null;
         psyncReplicas.joinStream(this);
         leaveStreamIfDisconnected();
     }
@@ -245,26 +245,26 @@ final class PsyncReplica implements Replica {
     ///
     /// @return false if they are not known yet
     private boolean sendFullResyncReply() {
-        var start = cursor;
-        var stream = psyncReplicas.stream();
-        if (start == null || stream == null) {
+        var startCursor = streamCursor;
+        var stream = psyncReplicas.activeCommandStream();
+        if (startCursor == null || stream == null) {
             return false;
         }
-        if (fullResyncCursor == null && supportsPsync) {
+        if (cursorInFullResyncReply == null && supportsPsync) {
             synchronized (this) {
-                send("+FULLRESYNC " + stream.replicationId() + " " + start.offset() + "\r\n");
+                send("+FULLRESYNC " + stream.replicationId() + " " + startCursor.offset() + "\r\n");
             }
-        } else if (fullResyncCursor != null && fullResyncCursor != start) {
+        } else if (cursorInFullResyncReply != null && cursorInFullResyncReply != startCursor) {
             disconnect("the snapshot had to be repeated, because the databases were emptied");
         }
-        fullResyncCursor = start;
+        cursorInFullResyncReply = startCursor;
         return true;
     }
 
     private boolean sendRdbFile(FileChannel file) throws IOException {
         long size = file.size();
-        long at = 0;
-        while (at < size) {
+        long filePosition = 0;
+        while (filePosition < size) {
             if (disconnectReason != null) {
                 return false;
             }
@@ -272,16 +272,17 @@ final class PsyncReplica implements Replica {
                 psyncReplicas.clock().parkNs(this, POLL_INTERVAL_NS);
                 continue;
             }
-            int length = (int) Math.min(CHUNK_BYTES, size - at);
+            int length = (int) Math.min(SEND_CHUNK_BYTES, size - filePosition);
             var chunk = ByteBufAllocator.DEFAULT.directBuffer(length);
             try {
                 while (chunk.readableBytes() < length) {
-                    int read = chunk.writeBytes(file, at + chunk.readableBytes(), length - chunk.readableBytes());
-                    if (read < 0) {
+                    int readBytes = chunk.writeBytes(
+                            file, filePosition + chunk.readableBytes(), length - chunk.readableBytes());
+                    if (readBytes < 0) {
                         throw new IOException("the file has become shorter");
                     }
                 }
-                at += length;
+                filePosition += length;
                 synchronized (this) {
                     send(chunk.retain());
                 }
@@ -292,19 +293,19 @@ final class PsyncReplica implements Replica {
         return true;
     }
 
-    private void awaitEmptyQueue() {
+    private void awaitEmptySendQueue() {
         while (disconnectReason == null && !isQueueEmpty()) {
             psyncReplicas.clock().parkNs(this, POLL_INTERVAL_NS);
         }
     }
 
     private synchronized boolean isQueueEmpty() {
-        return unsentBuffers == 0;
+        return unsentBufferCount == 0;
     }
 
     private synchronized boolean isSendQueueFull() {
-        return unsentBytes >= (MemoryCeiling.PROCESS.hasRoom(0) ? SEND_QUEUE_BYTES_MAX : CHUNK_BYTES)
-                || unsentBuffers >= SEND_QUEUE_BUFFERS_MAX;
+        return unsentBytes >= (MemoryCeiling.PROCESS.hasRoom(0) ? SEND_QUEUE_BYTES_MAX : SEND_CHUNK_BYTES)
+                || unsentBufferCount >= SEND_QUEUE_BUFFERS_MAX;
     }
 
     @GuardedBy("this")
@@ -316,14 +317,14 @@ final class PsyncReplica implements Replica {
     private void send(ByteBuf bytes) {
         int length = bytes.readableBytes();
         unsentBytes += length;
-        unsentBuffers++;
+        unsentBufferCount++;
         session.connection().push(bytes, () -> onSent(length));
     }
 
     private void onSent(int bytes) {
         synchronized (this) {
             unsentBytes -= bytes;
-            unsentBuffers--;
+            unsentBufferCount--;
         }
         if (stage == Stage.ONLINE) {
             sendPending();
@@ -334,24 +335,24 @@ final class PsyncReplica implements Replica {
     }
 
     /// Called by the stream, under the stream's monitor, with the position at which this replica starts.
-    void startStreamingAt(CommandStream.Cursor first) {
-        cursor = first;
+    void startStreamingAt(CommandStream.Cursor startCursor) {
+        streamCursor = startCursor;
     }
 
     CommandStream.@Nullable Cursor cursor() {
-        return cursor;
+        return streamCursor;
     }
 
     /// Sends as many further bytes of the stream as there is room for. Safe for any thread.
     void sendPending() {
-        var stream = psyncReplicas.stream();
-        var from = cursor;
-        if (stream == null || from == null || stage != Stage.ONLINE || handshakeInfo.wantsOnlySnapshot()) {
+        var stream = psyncReplicas.activeCommandStream();
+        var currentCursor = streamCursor;
+        if (stream == null || currentCursor == null || stage != Stage.ONLINE || handshakeInfo.wantsOnlySnapshot()) {
             return;
         }
         synchronized (this) {
             while (disconnectReason == null && !isSendQueueFull()) {
-                var bytes = stream.takeBytes(from, CHUNK_BYTES);
+                var bytes = stream.readBytesAndAdvance(currentCursor, SEND_CHUNK_BYTES);
                 if (bytes == null) {
                     return;
                 }
@@ -363,7 +364,7 @@ final class PsyncReplica implements Replica {
     /// Called for REPLCONF ACK: up to which offset the replica has the stream, and up to which on disk.
     void onAck(long offset, long durableOffset) {
         lastHeardAtNs = psyncReplicas.clock().nowNs();
-        var stream = psyncReplicas.stream();
+        var stream = psyncReplicas.activeCommandStream();
         if (stream != null && durableOffset > 0) {
             durablePosition = Math.max(durablePosition, stream.journalPositionAt(durableOffset));
         }
@@ -374,7 +375,7 @@ final class PsyncReplica implements Replica {
     }
 
     /// Called once a second: sends a heartbeat if there is nothing else to send.
-    void keepAlive() {
+    void sendNewlineIfAwaitingSnapshot() {
         synchronized (this) {
             if (stage == Stage.WAIT_BGSAVE && disconnectReason == null && !isSendQueueFull()) {
                 send("\n");
@@ -382,36 +383,36 @@ final class PsyncReplica implements Replica {
         }
     }
 
-    /// Whether the replica has read nothing of its file for more than `seconds`, or has sent no acknowledgement
-    /// afterwards. The latter applies only to a client that sends one every second.
-    boolean isSilentFor(int seconds) {
+    /// Whether the replica has read nothing of its file for more than `timeoutSeconds`, or has sent no
+    /// acknowledgement afterwards. The latter applies only to a client that sends one every second.
+    boolean isSilentFor(int timeoutSeconds) {
         return (stage == Stage.SEND_BULK || (supportsPsync && isOnline() && acknowledgedOffset >= 0))
-                && psyncReplicas.clock().nowNs() - lastHeardAtNs > TimeUnit.SECONDS.toNanos(seconds);
+                && psyncReplicas.clock().nowNs() - lastHeardAtNs > TimeUnit.SECONDS.toNanos(timeoutSeconds);
     }
 
     /// Bytes of the stream that were not sent to it yet.
     long lagBytes() {
-        var stream = psyncReplicas.stream();
-        var from = cursor;
-        if (stream == null || from == null) {
+        var stream = psyncReplicas.activeCommandStream();
+        var currentCursor = streamCursor;
+        if (stream == null || currentCursor == null) {
             return 0;
         }
         synchronized (this) {
-            return stream.lagBytes(from) + (stage == Stage.ONLINE ? unsentBytes : 0);
+            return stream.lagBytes(currentCursor) + (stage == Stage.ONLINE ? unsentBytes : 0);
         }
     }
 
-    /// Whether the replica has been more than `softBytes` behind for `seconds`. Called periodically.
-    boolean isOverSoftLimit(long lagBytes, long softBytes, int seconds) {
-        if (softBytes == 0 || lagBytes <= softBytes) {
-            slowSinceNs = 0;
+    /// Whether the replica has been more than `softLimitBytes` behind for `softLimitSeconds`. Called periodically.
+    boolean isOverSoftLimit(long lagBytes, long softLimitBytes, int softLimitSeconds) {
+        if (softLimitBytes == 0 || lagBytes <= softLimitBytes) {
+            overSoftLimitSinceNs = 0;
             return false;
         }
         long now = psyncReplicas.clock().nowNs();
-        if (slowSinceNs == 0) {
-            slowSinceNs = now;
+        if (overSoftLimitSinceNs == 0) {
+            overSoftLimitSinceNs = now;
         }
-        return now - slowSinceNs > TimeUnit.SECONDS.toNanos(seconds);
+        return now - overSoftLimitSinceNs > TimeUnit.SECONDS.toNanos(softLimitSeconds);
     }
 
     @Override

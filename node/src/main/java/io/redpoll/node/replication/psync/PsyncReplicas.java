@@ -26,42 +26,42 @@ import org.jspecify.annotations.Nullable;
 public final class PsyncReplicas implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PsyncReplicas.class.getName());
     private static final int REPLICATION_ID_BYTES = 20;
-    private static final byte[] PING = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PING_COMMAND = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /// Each full resynchronization has a thread and a temporary file, which may outlive the connection.
-    public static final int FULL_SYNCS_MAX = 16;
+    public static final int CONCURRENT_FULL_SYNCS_MAX = 16;
 
     /// Enough for the replies of a pipelined handshake. The limits for clients do not cover a replica's output.
     private static final int PENDING_OUTPUT_BYTES_MAX = 16 << 10;
 
-    private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
+    private final Semaphore fullSyncPermits = new Semaphore(CONCURRENT_FULL_SYNCS_MAX);
     private final ConnectedReplicas connectedReplicas;
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Saver saver;
     private final Supplier<ReplicationConfig> config;
     private final RandomGenerator random;
 
-    private volatile @Nullable CommandStream stream;
+    private volatile @Nullable CommandStream commandStream;
 
     // Used only by the periodic task.
     private long lastCheckAtNs;
     private long lastPingAtNs;
-    private long streamUsedAtNs;
+    private long streamLastUsedAtNs;
 
     public PsyncReplicas(
             ConnectedReplicas connectedReplicas,
-            LocalData data,
+            LocalData localDataset,
             Saver saver,
             Supplier<ReplicationConfig> config,
             RandomGenerator random) {
         this.connectedReplicas = connectedReplicas;
-        this.data = data;
+        this.localDataset = localDataset;
         this.saver = saver;
         this.config = config;
         this.random = random;
-        this.lastCheckAtNs = data.monotonicClock().nowNs();
+        this.lastCheckAtNs = localDataset.monotonicClock().nowNs();
         this.lastPingAtNs = lastCheckAtNs;
-        this.streamUsedAtNs = lastCheckAtNs;
+        this.streamLastUsedAtNs = lastCheckAtNs;
     }
 
     ConnectedReplicas connectedReplicas() {
@@ -73,7 +73,7 @@ public final class PsyncReplicas implements AutoCloseable {
     }
 
     MonotonicClock clock() {
-        return data.monotonicClock();
+        return localDataset.monotonicClock();
     }
 
     Saver saver() {
@@ -82,9 +82,9 @@ public final class PsyncReplicas implements AutoCloseable {
 
     /// The present stream; null if there is none or it has ended.
     @Nullable
-    CommandStream stream() {
-        var current = stream;
-        return current == null || current.isEnded() ? null : current;
+    CommandStream activeCommandStream() {
+        var currentStream = commandStream;
+        return currentStream == null || currentStream.isEnded() ? null : currentStream;
     }
 
     /// SYNC: sends all data, then the stream.
@@ -95,22 +95,22 @@ public final class PsyncReplicas implements AutoCloseable {
     /// PSYNC: continues the stream at the client's offset, or sends all data first.
     ///
     /// @param offset the offset of the first byte that the client does not have, counted from 1
-    void handlePsync(Session session, String id, long offset) {
+    void handlePsync(Session session, String replicationId, long offset) {
         var replica = registerReplica(session, new PsyncReplica(this, session, true));
-        var current = stream;
-        if (current != null && current.tryResumeReplica(replica, id, offset - 1)) {
+        var currentStream = commandStream;
+        if (currentStream != null && currentStream.tryResumeReplica(replica, replicationId, offset - 1)) {
             connectedReplicas.countPartialSync();
             LOG.log(Level.INFO, "Partial resynchronization of {0}:{1} from offset {2}, {3} bytes behind", new Object[] {
                 replica.host(),
                 Integer.toString(replica.port()),
                 Long.toString(offset),
-                Long.toString(current.endOffset() - offset + 1)
+                Long.toString(currentStream.endOffset() - offset + 1)
             });
-            replica.continueStream(
-                    "+CONTINUE" + (session.replicaIntroduction().acceptsNewReplicationId() ? " " + id : "") + "\r\n");
+            replica.acceptPartialResync("+CONTINUE"
+                    + (session.replicaIntroduction().acceptsNewReplicationId() ? " " + replicationId : "") + "\r\n");
             return;
         }
-        if (!id.equals("?")) {
+        if (!replicationId.equals("?")) {
             connectedReplicas.countRefusedPartialSync();
         }
         replica.startFullSync();
@@ -119,7 +119,7 @@ public final class PsyncReplicas implements AutoCloseable {
     /// Turns the client's connection into a replication stream. Replies to earlier commands are sent first,
     /// because everything after them is replication data.
     private PsyncReplica registerReplica(Session session, PsyncReplica replica) {
-        if (all().size() >= ConnectedReplicas.REPLICAS_MAX) {
+        if (allPsyncReplicas().size() >= ConnectedReplicas.REPLICAS_MAX) {
             throw CommandException.error(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR);
         }
         // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
@@ -127,9 +127,9 @@ public final class PsyncReplicas implements AutoCloseable {
                 || session.reply().size() + session.connection().outputBytes() > PENDING_OUTPUT_BYTES_MAX) {
             throw CommandException.error("SYNC and PSYNC are invalid with pending output");
         }
-        var before = session.reply().takeBuffer();
-        if (before != null) {
-            session.connection().push(before, () -> {});
+        var earlierReplies = session.reply().takeBuffer();
+        if (earlierReplies != null) {
+            session.connection().push(earlierReplies, () -> {});
         }
         session.becomeReplica();
         session.addDisconnectTask(this, () -> replica.disconnect("the replica has disconnected"));
@@ -139,10 +139,10 @@ public final class PsyncReplicas implements AutoCloseable {
 
     /// Called at the moment of a snapshot, under all slot locks: the replica gets the stream from here on.
     void joinStream(PsyncReplica replica) {
-        var journal = data.journal();
+        var journal = localDataset.journal();
         journal.startRecording();
-        var current = stream;
-        if (current != null && current.addReplica(replica, journal.end())) {
+        var currentStream = commandStream;
+        if (currentStream != null && currentStream.addReplica(replica, journal.end())) {
             return;
         }
         var reader = journal.openReader(journal.end());
@@ -150,20 +150,23 @@ public final class PsyncReplicas implements AutoCloseable {
             replica.disconnect("the journal was reset");
             return;
         }
-        var id = new byte[REPLICATION_ID_BYTES];
-        random.nextBytes(id);
+        var replicationIdBytes = new byte[REPLICATION_ID_BYTES];
+        random.nextBytes(replicationIdBytes);
         var newStream = new CommandStream(
-                HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.monotonicClock());
+                HexFormat.of().formatHex(replicationIdBytes),
+                reader,
+                () -> config.get().backlogBytes(),
+                localDataset.monotonicClock());
         newStream.addReplica(replica, journal.end());
-        stream = newStream;
+        commandStream = newStream;
         newStream.start();
     }
 
     void removeReplica(PsyncReplica replica) {
         connectedReplicas.remove(replica);
-        var current = stream;
-        if (current != null) {
-            current.removeReplica(replica);
+        var currentStream = commandStream;
+        if (currentStream != null) {
+            currentStream.removeReplica(replica);
         }
     }
 
@@ -181,18 +184,18 @@ public final class PsyncReplicas implements AutoCloseable {
     }
 
     /// Asks all replicas for their offset, once the journal up to a position was sent to them.
-    public void askForAcknowledgements(long upTo) {
-        var current = stream;
-        if (current != null) {
-            current.askForAcknowledgements(upTo);
+    public void askForAcknowledgements(long journalPositionToAck) {
+        var currentStream = commandStream;
+        if (currentStream != null) {
+            currentStream.askForAcknowledgements(journalPositionToAck);
         }
     }
 
     /// As in Redis, published messages are part of the stream. They are dropped if the process has no room.
     public void forwardPublication(Publication publication) {
-        var current = stream;
-        if (current == null
-                || current.hasNoReplicas()
+        var currentStream = commandStream;
+        if (currentStream == null
+                || currentStream.hasNoReplicas()
                 || !MemoryCeiling.PROCESS.hasRoom(2L * publication.getPayload().size())) {
             return;
         }
@@ -203,7 +206,7 @@ public final class PsyncReplicas implements AutoCloseable {
         command.bulk(publication.getPayload().asReadOnlyByteBuffer());
         var bytes = command.takeBuffer();
         if (bytes != null) {
-            current.enqueueCommand(bytes);
+            currentStream.enqueueCommand(bytes);
         }
     }
 
@@ -211,37 +214,37 @@ public final class PsyncReplicas implements AutoCloseable {
     ///
     /// @param hasUpstream false if this node is a replica that has lost its own master
     public void tick(boolean hasUpstream) {
-        long now = data.monotonicClock().nowNs();
-        var replicas = all();
+        long nowNs = localDataset.monotonicClock().nowNs();
+        var replicas = allPsyncReplicas();
         replicas.forEach(this::disconnectIfSlowOrSilent);
-        if (now - lastCheckAtNs < TimeUnit.SECONDS.toNanos(1)) {
+        if (nowNs - lastCheckAtNs < TimeUnit.SECONDS.toNanos(1)) {
             return;
         }
-        lastCheckAtNs = now;
-        replicas.forEach(PsyncReplica::keepAlive);
-        var current = stream();
-        if (current == null) {
+        lastCheckAtNs = nowNs;
+        replicas.forEach(PsyncReplica::sendNewlineIfAwaitingSnapshot);
+        var currentStream = activeCommandStream();
+        if (currentStream == null) {
             return;
         }
         var settings = config.get();
-        if (!current.hasNoReplicas()) {
-            streamUsedAtNs = now;
+        if (!currentStream.hasNoReplicas()) {
+            streamLastUsedAtNs = nowNs;
             // As in Redis, this node sends no PING if it is a replica that has lost its own master.
-            if (hasUpstream && now - lastPingAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
-                lastPingAtNs = now;
-                current.enqueueCommand(PING);
+            if (hasUpstream && nowNs - lastPingAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
+                lastPingAtNs = nowNs;
+                currentStream.enqueueCommand(PING_COMMAND);
             }
         } else if (settings.backlogTtlSeconds() > 0
-                && now - streamUsedAtNs > TimeUnit.SECONDS.toNanos(settings.backlogTtlSeconds())) {
+                && nowNs - streamLastUsedAtNs > TimeUnit.SECONDS.toNanos(settings.backlogTtlSeconds())) {
             LOG.log(
                     Level.INFO,
                     "Replication backlog freed after {0} seconds without connected replicas.",
                     Long.toString(settings.backlogTtlSeconds()));
-            current.end("no replica needs it");
+            currentStream.end("no replica needs it");
         }
     }
 
-    private List<PsyncReplica> all() {
+    private List<PsyncReplica> allPsyncReplicas() {
         return connectedReplicas.all().stream()
                 .filter(PsyncReplica.class::isInstance)
                 .map(PsyncReplica.class::cast)
@@ -250,10 +253,10 @@ public final class PsyncReplicas implements AutoCloseable {
 
     private void disconnectIfSlowOrSilent(PsyncReplica replica) {
         var limit = config.get().replicaOutputLimit();
-        long behind = replica.lagBytes();
-        if ((limit.hardLimitBytes() > 0 && behind > limit.hardLimitBytes())
-                || replica.isOverSoftLimit(behind, limit.softLimitBytes(), limit.softLimitSeconds())) {
-            replica.disconnect("it is %d bytes behind, too much by client-output-buffer-limit".formatted(behind));
+        long lagBytes = replica.lagBytes();
+        if ((limit.hardLimitBytes() > 0 && lagBytes > limit.hardLimitBytes())
+                || replica.isOverSoftLimit(lagBytes, limit.softLimitBytes(), limit.softLimitSeconds())) {
+            replica.disconnect("it is %d bytes behind, too much by client-output-buffer-limit".formatted(lagBytes));
         } else if (replica.isSilentFor(config.get().replicationTimeoutSeconds())) {
             replica.disconnect("it does not respond");
         }
@@ -261,22 +264,22 @@ public final class PsyncReplicas implements AutoCloseable {
 
     /// Disconnects all replicas. They get all data when they come back.
     public void endStream(String reason) {
-        var current = stream;
-        if (current != null) {
-            current.end(reason);
+        var currentStream = commandStream;
+        if (currentStream != null) {
+            currentStream.end(reason);
         }
     }
 
     /// Ends the stream, after all replicas have been disconnected.
     @Override
     public void close() {
-        var current = stream;
-        if (current == null) {
+        var currentStream = commandStream;
+        if (currentStream == null) {
             return;
         }
-        current.end("the node stops");
+        currentStream.end("the node stops");
         try {
-            current.awaitEnd();
+            currentStream.awaitEnd();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -32,17 +32,17 @@ import org.jspecify.annotations.Nullable;
 public final class RedisMasters implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(RedisMasters.class.getName());
 
-    private static final int ID_BYTES = 20;
+    private static final int SHARD_ID_BYTES = 20;
 
     /// A server may claim to be a node, and still refuse UPGRADE. Each new link connects without a pause.
     private static final long PROTOCOL_SWITCH_INTERVAL_NS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     /// Matches the part of an "unknown command" error that repeats the command's arguments, which are user data.
-    private static final String ERROR_ARGUMENTS_REGEX = "(?s), with args beginning with.*";
+    private static final String ERROR_ARGUMENTS_SUFFIX_REGEX = "(?s), with args beginning with.*";
 
-    private final LocalData data;
-    private final ReplicaAppliers appliers;
-    private final DataReplacement replacement;
+    private final LocalData localDataset;
+    private final ReplicaAppliers replicaAppliers;
+    private final DataReplacement dataReplacement;
     private final NodeIdentity identity;
     private final int clientPort;
     private final Supplier<ReplicationConfig> config;
@@ -65,9 +65,9 @@ public final class RedisMasters implements AutoCloseable {
     /// @param onProtocolSwitch called on a separate thread with a link that must be replaced, because the master
     ///     needs the other protocol (gRPC or PSYNC)
     public RedisMasters(
-            LocalData data,
-            ReplicaAppliers appliers,
-            DataReplacement replacement,
+            LocalData localDataset,
+            ReplicaAppliers replicaAppliers,
+            DataReplacement dataReplacement,
             NodeIdentity identity,
             int clientPort,
             Supplier<ReplicationConfig> config,
@@ -77,9 +77,9 @@ public final class RedisMasters implements AutoCloseable {
             ConnectedReplicas replicas,
             BooleanSupplier isMonitoredReplica,
             BiConsumer<MasterLink, Master> onProtocolSwitch) {
-        this.data = data;
-        this.appliers = appliers;
-        this.replacement = replacement;
+        this.localDataset = localDataset;
+        this.replicaAppliers = replicaAppliers;
+        this.dataReplacement = dataReplacement;
         this.identity = identity;
         this.clientPort = clientPort;
         this.config = config;
@@ -89,19 +89,24 @@ public final class RedisMasters implements AutoCloseable {
         this.replicas = replicas;
         this.isMonitoredReplica = isMonitoredReplica;
         this.onProtocolSwitch = onProtocolSwitch;
-        this.nextProtocolSwitchNs = data.monotonicClock().nowNs();
+        this.nextProtocolSwitchNs = localDataset.monotonicClock().nowNs();
     }
 
     /// Creates a link that resumes where the last link ended, if nothing was written or deleted here since.
     ///
-    /// @param caughtUp whether the data here is complete, though possibly old
-    public synchronized PsyncLink createLink(Master master, boolean caughtUp, DataLossPolicy dataLoss) {
-        var journal = data.journal();
-        boolean isUnchanged = journal.end() == journalEndAtLinkStop
+    /// @param hasCompleteCopy whether the data here is complete, though possibly old
+    public synchronized PsyncLink createLink(Master master, boolean hasCompleteCopy, DataLossPolicy dataLossPolicy) {
+        var journal = localDataset.journal();
+        boolean isJournalUnchanged = journal.end() == journalEndAtLinkStop
                 && journal.epochHistory().equals(epochsAtLinkStop)
-                && !data.recovery().missingWrites().hasAny();
+                && !localDataset.recovery().missingWrites().hasAny();
         return new PsyncLink(
-                this, replacement, master, caughtUp, isUnchanged ? positionAtLinkStop : RedisPosition.NONE, dataLoss);
+                this,
+                dataReplacement,
+                master,
+                hasCompleteCopy,
+                isJournalUnchanged ? positionAtLinkStop : RedisPosition.NONE,
+                dataLossPolicy);
     }
 
     /// Switches a link from gRPC to PSYNC, because the master is a Redis server.
@@ -114,15 +119,17 @@ public final class RedisMasters implements AutoCloseable {
     /// not get the permission to replace the data here.
     ///
     /// Does nothing within a second of the last switch, so the link must try again.
-    void switchToGrpc(PsyncLink link, boolean hasKeys) {
-        long nowNs = data.monotonicClock().nowNs();
+    void switchToGrpc(PsyncLink link, boolean masterHasKeys) {
+        long nowNs = localDataset.monotonicClock().nowNs();
         if (nowNs - nextProtocolSwitchNs < 0) {
             return;
         }
         nextProtocolSwitchNs = nowNs + PROTOCOL_SWITCH_INTERVAL_NS_MIN;
         var master = link.master();
-        var node = Master.atAddress(master.host(), master.port());
-        replaceLinkAsync(link, master.mayReplaceData() || hasKeys ? node : node.forbiddingDataReplacement());
+        var grpcMaster = Master.atAddress(master.host(), master.port());
+        replaceLinkAsync(
+                link,
+                master.mayReplaceReplicaData() || masterHasKeys ? grpcMaster : grpcMaster.forbiddingDataReplacement());
     }
 
     /// On another thread, because stopping a link waits for the link's own thread.
@@ -131,26 +138,26 @@ public final class RedisMasters implements AutoCloseable {
     }
 
     /// Called when a link has ended at this position.
-    synchronized void onLinkStopped(RedisPosition last) {
-        positionAtLinkStop = last;
-        epochsAtLinkStop = data.journal().epochHistory();
-        journalEndAtLinkStop = data.journal().end();
+    synchronized void onLinkStopped(RedisPosition lastPosition) {
+        positionAtLinkStop = lastPosition;
+        epochsAtLinkStop = localDataset.journal().epochHistory();
+        journalEndAtLinkStop = localDataset.journal().end();
         replicas.disconnectAll("the master of this node changes");
     }
 
     /// The client that runs the master's commands. All links share it, one link at a time.
     synchronized MasterStreamApplier applier() {
-        var known = applier;
-        if (known == null) {
-            known = appliers.forPsync(this::onCommandFailed);
-            applier = known;
+        var streamApplier = applier;
+        if (streamApplier == null) {
+            streamApplier = replicaAppliers.forPsync(this::onCommandFailed);
+            applier = streamApplier;
         }
-        return known;
+        return streamApplier;
     }
 
     /// Called when a command has failed. As in Redis, replication continues. The first failures are logged, later ones
     /// less and less often.
-    private void onCommandFailed(String command, String error) {
+    private void onCommandFailed(String commandName, String error) {
         failedCommandCount++;
         if (Long.bitCount(failedCommandCount) == 1) {
             LOG.log(
@@ -158,7 +165,9 @@ public final class RedisMasters implements AutoCloseable {
                     "This replica may differ from its master: the command {0} of the replication stream failed here: {1}"
                             + " ({2} failures since the start). A full resynchronization repairs this",
                     new Object[] {
-                        command, error.replaceFirst(ERROR_ARGUMENTS_REGEX, ""), Long.toString(failedCommandCount)
+                        commandName,
+                        error.replaceFirst(ERROR_ARGUMENTS_SUFFIX_REGEX, ""),
+                        Long.toString(failedCommandCount)
                     });
         }
     }
@@ -167,7 +176,8 @@ public final class RedisMasters implements AutoCloseable {
     long nextEpoch() {
         return 1
                 + Math.max(
-                        identity.promisedEpoch(), data.journal().epochHistory().epoch());
+                        identity.promisedEpoch(),
+                        localDataset.journal().epochHistory().epoch());
     }
 
     /// Begins an epoch in which this node writes its own journal. A monitored replica takes a new shard id, so that
@@ -175,19 +185,20 @@ public final class RedisMasters implements AutoCloseable {
     ///
     /// @return the name of the epoch's coordinator
     String promiseEpoch(long epoch) throws IOException {
-        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + EpochTables.FROM_REDIS_SUFFIX;
+        var coordinator =
+                identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + EpochTables.REDIS_COORDINATOR_SUFFIX;
         if (identity.shardId().isEmpty() || isMonitoredReplica.getAsBoolean()) {
-            var id = new byte[ID_BYTES];
-            random.nextBytes(id);
-            identity.adoptShardAndEpoch(HexFormat.of().formatHex(id), epoch, coordinator);
+            var shardIdBytes = new byte[SHARD_ID_BYTES];
+            random.nextBytes(shardIdBytes);
+            identity.adoptShardAndEpoch(HexFormat.of().formatHex(shardIdBytes), epoch, coordinator);
         } else {
             identity.promiseEpoch(epoch, coordinator);
         }
         return coordinator;
     }
 
-    LocalData data() {
-        return data;
+    LocalData localDataset() {
+        return localDataset;
     }
 
     ReplicationConfig config() {

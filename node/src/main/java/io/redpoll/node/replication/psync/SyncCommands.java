@@ -32,29 +32,30 @@ public final class SyncCommands implements Family {
 
     static final String NO_KEYS_ERROR = "This node has no keys";
 
-    private static final Slice UPGRADE = Slice.of("upgrade");
+    private static final Slice UPGRADE_COMMAND_NAME = Slice.of("upgrade");
 
     /// The maximum size of a host name including the terminating NUL, as in Redis (anet.h, NET_HOST_STR_LEN).
     private static final int HOST_BYTES_MAX = 256;
 
-    private final PsyncReplicas replicas;
-    private final LocalData data;
-    private final Supplier<CommandTable> commands;
+    private final PsyncReplicas psyncReplicas;
+    private final LocalData localDataset;
+    private final Supplier<CommandTable> commandTable;
     private final MasterState masterState;
-    private final BooleanSupplier hasAllData;
+    private final BooleanSupplier isMasterOrConnectedReplica;
 
-    /// @param hasAllData whether this node is the master, or a replica that is connected to the master
+    /// @param isMasterOrConnectedReplica whether this node is the master, or a replica that is connected to the
+    ///     master
     public SyncCommands(
-            PsyncReplicas replicas,
-            LocalData data,
-            Supplier<CommandTable> commands,
+            PsyncReplicas psyncReplicas,
+            LocalData localDataset,
+            Supplier<CommandTable> commandTable,
             MasterState masterState,
-            BooleanSupplier hasAllData) {
-        this.replicas = replicas;
-        this.data = data;
-        this.commands = commands;
+            BooleanSupplier isMasterOrConnectedReplica) {
+        this.psyncReplicas = psyncReplicas;
+        this.localDataset = localDataset;
+        this.commandTable = commandTable;
         this.masterState = masterState;
-        this.hasAllData = hasAllData;
+        this.isMasterOrConnectedReplica = isMasterOrConnectedReplica;
     }
 
     @Override
@@ -71,8 +72,8 @@ public final class SyncCommands implements Family {
     /// lines may precede the file. Sends nothing if the client is already a replica.
     void sync(Call call) {
         if (!call.session().isReplica()) {
-            requireAllData();
-            replicas.handleSync(call.session());
+            requireMasterOrConnectedReplica();
+            psyncReplicas.handleSync(call.session());
         }
     }
 
@@ -93,13 +94,13 @@ public final class SyncCommands implements Family {
                     ? CommandException.FAILOVER_SENT_TO_MASTER
                     : CommandException.FAILOVER_REPLID_MISMATCH;
         }
-        requireAllData();
+        requireMasterOrConnectedReplica();
         long offset = call.longAt(2);
-        replicas.handlePsync(call.session(), call.at(1).toString(), offset);
+        psyncReplicas.handlePsync(call.session(), call.at(1).toString(), offset);
     }
 
-    private void requireAllData() {
-        if (!hasAllData.getAsBoolean()) {
+    private void requireMasterOrConnectedReplica() {
+        if (!isMasterOrConnectedReplica.getAsBoolean()) {
             throw CommandException.NO_MASTER_LINK;
         }
     }
@@ -145,24 +146,24 @@ public final class SyncCommands implements Family {
         call.reply().ok();
     }
 
-    private static CommandException unrecognizedOptionError(Call call, int index) {
-        return CommandException.error("Unrecognized REPLCONF option: " + call.at(index));
+    private static CommandException unrecognizedOptionError(Call call, int argumentIndex) {
+        return CommandException.error("Unrecognized REPLCONF option: " + call.at(argumentIndex));
     }
 
     /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
-    private void requireNonEmptyKeyspace(Call call, int index) {
-        if (commands.get().find(UPGRADE) == null) {
-            throw unrecognizedOptionError(call, index);
+    private void requireNonEmptyKeyspace(Call call, int argumentIndex) {
+        if (commandTable.get().find(UPGRADE_COMMAND_NAME) == null) {
+            throw unrecognizedOptionError(call, argumentIndex);
         }
-        if (data.servingState().hasRestriction(ServingState.LOADING) || data.keyCount() == 0) {
+        if (localDataset.servingState().hasRestriction(ServingState.LOADING) || localDataset.keyCount() == 0) {
             throw CommandException.error(NO_KEYS_ERROR);
         }
     }
 
     /// Whether the replica is Valkey 9 or later. Only Valkey sends its version; Redis does not.
     private static boolean isValkey9OrLater(Slice version) {
-        var number = version.toString().split("\\.", 2)[0];
-        return number.matches("[0-9]{1,4}") && Integer.parseInt(number) >= 9;
+        var majorVersion = version.toString().split("\\.", 2)[0];
+        return majorVersion.matches("[0-9]{1,4}") && Integer.parseInt(majorVersion) >= 9;
     }
 
     private static String parseHost(Slice value) {
@@ -173,36 +174,38 @@ public final class SyncCommands implements Family {
         return value.toString();
     }
 
-    private static boolean parseZeroOrOne(Call call, int index) {
-        long value = call.longAt(index);
+    private static boolean parseZeroOrOne(Call call, int argumentIndex) {
+        long value = call.longAt(argumentIndex);
         if (value < 0 || value > 1) {
             throw CommandException.NOT_ZERO_OR_ONE;
         }
         return value == 1;
     }
 
-    private static void applyRdbFilter(ReplicaIntroduction introduction, String wanted) {
-        boolean functions = false;
-        for (var part : wanted.split(" ", -1)) {
+    private static void applyRdbFilter(ReplicaIntroduction introduction, String filterWords) {
+        boolean includesFunctions = false;
+        for (var part : filterWords.split(" ", -1)) {
             if (part.equalsIgnoreCase("functions")) {
-                functions = true;
+                includesFunctions = true;
             } else if (!part.isEmpty()) {
                 throw CommandException.error("Unsupported rdb-filter-only option: " + part);
             }
         }
-        introduction.excludeFromSnapshot(true, !functions);
+        introduction.excludeFromSnapshot(true, !includesFunctions);
     }
 
     /// Parses `ACK offset [FACK offset]`; the second offset is the one that the replica has on disk.
-    private void handleAck(Call call, int index) {
-        var offset = call.at(index + 1);
+    private void handleAck(Call call, int argumentIndex) {
+        var offset = call.at(argumentIndex + 1);
         if (!call.session().isReplica() || !offset.isLong()) {
             return;
         }
-        boolean isDurable = call.count() > index + 3
-                && call.at(index + 2).is("fack")
-                && call.at(index + 3).isLong();
-        replicas.onAck(
-                call.session(), offset.toLong(), isDurable ? call.at(index + 3).toLong() : 0);
+        boolean hasFsyncOffset = call.count() > argumentIndex + 3
+                && call.at(argumentIndex + 2).is("fack")
+                && call.at(argumentIndex + 3).isLong();
+        psyncReplicas.onAck(
+                call.session(),
+                offset.toLong(),
+                hasFsyncOffset ? call.at(argumentIndex + 3).toLong() : 0);
     }
 }

@@ -22,11 +22,11 @@ public final class ConnectedReplicas {
 
     private final List<Replica> replicas = new CopyOnWriteArrayList<>();
     private final Quorum quorum = new Quorum();
-    private final List<AcknowledgementListener> listeners = new CopyOnWriteArrayList<>();
-    private final LongAdder fullSyncs = new LongAdder();
-    private final LongAdder partialSyncs = new LongAdder();
-    private final LongAdder refusedPartialSyncs = new LongAdder();
-    private final LongAdder droppedMessages = new LongAdder();
+    private final List<AcknowledgementListener> ackListeners = new CopyOnWriteArrayList<>();
+    private final LongAdder fullSyncCount = new LongAdder();
+    private final LongAdder partialSyncCount = new LongAdder();
+    private final LongAdder refusedPartialSyncCount = new LongAdder();
+    private final LongAdder droppedPubSubMessageCount = new LongAdder();
     private final LongAccumulator highestAckOfRemovedReplicas = new LongAccumulator(Math::max, 0);
     private volatile int messageBytesMax = DEFAULT_MESSAGE_BYTES;
 
@@ -47,19 +47,19 @@ public final class ConnectedReplicas {
 
     /// Adds a listener. Listeners are called in the order in which they were added.
     public void addAckListener(AcknowledgementListener listener) {
-        listeners.add(listener);
+        ackListeners.add(listener);
     }
 
     /// Called by a replica's connection after each acknowledgement.
     public void notifyAckListeners() {
-        for (var listener : listeners) {
+        for (var listener : ackListeners) {
             listener.onReplicaAck();
         }
     }
 
     public void add(Replica replica) {
-        if (replica instanceof GrpcReplica node) {
-            quorum.add(node.feed());
+        if (replica instanceof GrpcReplica grpcReplica) {
+            quorum.add(grpcReplica.feed());
         }
         replicas.add(replica);
     }
@@ -67,36 +67,36 @@ public final class ConnectedReplicas {
     public void remove(Replica replica) {
         highestAckOfRemovedReplicas.accumulate(replica.receivedPosition());
         replicas.remove(replica);
-        if (replica instanceof GrpcReplica node) {
-            quorum.remove(node.feed());
+        if (replica instanceof GrpcReplica grpcReplica) {
+            quorum.remove(grpcReplica.feed());
         }
     }
 
     public void countFullSync() {
-        fullSyncs.increment();
+        fullSyncCount.increment();
     }
 
     public void countPartialSync() {
-        partialSyncs.increment();
+        partialSyncCount.increment();
     }
 
     public void countRefusedPartialSync() {
-        refusedPartialSyncs.increment();
+        refusedPartialSyncCount.increment();
     }
 
     /// `sync_full`: snapshots begun for replicas.
-    public long fullSyncs() {
-        return fullSyncs.sum();
+    public long fullSyncCount() {
+        return fullSyncCount.sum();
     }
 
     /// `sync_partial_ok`: replicas that could continue from their position.
-    public long partialSyncs() {
-        return partialSyncs.sum();
+    public long partialSyncCount() {
+        return partialSyncCount.sum();
     }
 
     /// `sync_partial_err`: replicas that could not continue from their position.
-    public long refusedPartialSyncs() {
-        return refusedPartialSyncs.sum();
+    public long refusedPartialSyncCount() {
+        return refusedPartialSyncCount.sum();
     }
 
     public void disconnectAll(String reason) {
@@ -109,8 +109,8 @@ public final class ConnectedReplicas {
 
     /// The number of published messages that were not delivered to a replica. A message counts once for each
     /// replica that missed it.
-    LongAdder droppedMessages() {
-        return droppedMessages;
+    LongAdder droppedPubSubMessageCount() {
+        return droppedPubSubMessageCount;
     }
 
     public List<Replica> all() {
@@ -152,17 +152,18 @@ public final class ConnectedReplicas {
     ///
     /// @param shardReplicaIds the IDs of all replicas of the shard
     /// @param isStrict whether replicas with `replica-priority 0` can win. Otherwise they count only if all have it
-    public boolean hasAnyCandidateReceived(long position, Collection<String> shardReplicaIds, boolean isStrict) {
-        var listed = grpcReplicas().stream()
+    public boolean hasAnyElectableReplicaReceived(long position, Collection<String> shardReplicaIds, boolean isStrict) {
+        var shardReplicas = grpcReplicas().stream()
                 .filter(replica -> shardReplicaIds.contains(replica.nodeId()))
                 .toList();
-        var excluded = listed.stream()
+        var zeroPriorityIds = shardReplicas.stream()
                 .filter(GrpcReplica::hasZeroPriority)
                 .map(GrpcReplica::nodeId)
                 .toList();
-        boolean allCount = isStrict || excluded.containsAll(shardReplicaIds);
-        return listed.stream()
-                .anyMatch(replica -> hasReceived(replica, position) && (allCount || !replica.hasZeroPriority()));
+        boolean isEveryReplicaEligible = isStrict || zeroPriorityIds.containsAll(shardReplicaIds);
+        return shardReplicas.stream()
+                .anyMatch(replica ->
+                        hasReceived(replica, position) && (isEveryReplicaEligible || !replica.hasZeroPriority()));
     }
 
     private static boolean hasReceived(GrpcReplica replica, long position) {
@@ -180,14 +181,14 @@ public final class ConnectedReplicas {
         return count;
     }
 
-    /// Whether any replica has confirmed the journal up to a position since [#beginEpoch()], even if it has
-    /// disconnected: a replica that takes over closes its connection first.
+    /// Whether any replica has confirmed the journal up to a position since [#forgetAcksOfRemovedReplicas()], even
+    /// if it has disconnected: a replica that takes over closes its connection first.
     public boolean wasReceivedByAnyReplica(long position) {
         return received(position) > 0 || highestAckOfRemovedReplicas.get() >= position;
     }
 
     /// Called when this node becomes the master, possibly with another journal than before.
-    public void beginEpoch() {
+    public void forgetAcksOfRemovedReplicas() {
         highestAckOfRemovedReplicas.reset();
     }
 

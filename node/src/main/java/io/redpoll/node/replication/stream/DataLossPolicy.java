@@ -26,8 +26,8 @@ public final class DataLossPolicy {
     private static final Logger LOG = Logger.getLogger(DataLossPolicy.class.getName());
     private static final String BACKUP_FILE_PREFIX = "before-resync-";
 
-    private final LocalData data;
-    private final Saver saver;
+    private final LocalData localDataset;
+    private final Saver rdbSaver;
     private final Supplier<ReplicationConfig> config;
     private final BooleanSupplier hasSentinels;
     private final BooleanSupplier isStrict;
@@ -40,13 +40,13 @@ public final class DataLossPolicy {
     /// @param hasSentinels whether sentinels have watched this node, even if they do not reach it now
     /// @param isStrict in strict mode, only an operator may discard acknowledged writes
     public DataLossPolicy(
-            LocalData data,
-            Saver saver,
+            LocalData localDataset,
+            Saver rdbSaver,
             Supplier<ReplicationConfig> config,
             BooleanSupplier hasSentinels,
             BooleanSupplier isStrict) {
-        this.data = data;
-        this.saver = saver;
+        this.localDataset = localDataset;
+        this.rdbSaver = rdbSaver;
         this.config = config;
         this.hasSentinels = hasSentinels;
         this.isStrict = isStrict;
@@ -59,33 +59,33 @@ public final class DataLossPolicy {
     /// @throws IOException if the data cannot be saved
     public boolean tryAllowDataReplacement(Master master, String reason, BooleanSupplier isStopped)
             throws IOException, InterruptedException {
-        if (data.servingState().isClusterEnabled() || hasSentinels.getAsBoolean()) {
+        if (localDataset.servingState().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             refusesReads = false;
             return false;
         }
-        long keys = data.keyCount();
-        if (keys == 0) {
+        long keyCount = localDataset.keyCount();
+        if (keyCount == 0) {
             return true;
         }
         if (config.get().onMasterDataLoss() == OnDataLoss.REFUSE || isStrict.getAsBoolean()) {
             refuseReads();
             return false;
         }
-        Path file;
+        Path backupFile;
         try {
-            file = saver.saveCopy(BACKUP_FILE_PREFIX, isStopped);
+            backupFile = rdbSaver.saveCopy(BACKUP_FILE_PREFIX, isStopped);
         } catch (IOException e) {
             refuseReads();
             throw new IOException(
                     "the master lacks data, and the data here cannot be saved first: " + ErrorText.of(e), e);
         }
-        if (file != null) {
+        if (backupFile != null) {
             LOG.log(
                     Level.WARNING,
                     "Master {0} lacks data: {1}. Saved the {2} keys of this replica in {3}, and following the master now",
-                    new Object[] {master, reason, Long.toString(keys), file});
+                    new Object[] {master, reason, Long.toString(keyCount), backupFile});
         }
-        return file != null;
+        return backupFile != null;
     }
 
     /// Saves the data here before an accepted master replaces it, which has no history in common with it. Nobody knows
@@ -93,27 +93,28 @@ public final class DataLossPolicy {
     ///
     /// @return false if there are no keys, if they are copies from a Redis master, or if this was tried before
     boolean backUpUnrelatedData(Master master, BooleanSupplier isStopped) throws InterruptedException {
-        long keys = data.keyCount();
-        var position = data.journalPosition();
-        boolean isCopyOfRedis =
-                MasterCheck.lastEpochCoordinator(data.journal().epochHistory()).endsWith(EpochTables.FROM_REDIS_SUFFIX);
-        if (keys == 0 || isCopyOfRedis || position.equals(lastBackupPosition)) {
+        long keyCount = localDataset.keyCount();
+        var position = localDataset.journalPosition();
+        boolean isCopyOfRedis = MasterCheck.lastEpochCoordinator(
+                        localDataset.journal().epochHistory())
+                .endsWith(EpochTables.REDIS_COORDINATOR_SUFFIX);
+        if (keyCount == 0 || isCopyOfRedis || position.equals(lastBackupPosition)) {
             return false;
         }
         try {
-            var file = saver.saveReplacingLastCopy(BACKUP_FILE_PREFIX, isStopped);
-            if (file == null) {
+            var backupFile = rdbSaver.saveReplacingLastCopy(BACKUP_FILE_PREFIX, isStopped);
+            if (backupFile == null) {
                 return true;
             }
             LOG.log(
                     Level.WARNING,
                     "Saved the {0} keys of this node in {1}, because the data of {2} replaces them",
-                    new Object[] {Long.toString(keys), file, master});
+                    new Object[] {Long.toString(keyCount), backupFile, master});
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
                     "Cannot save the {0} keys of this node before the data of {1} replaces them: {2}",
-                    new Object[] {Long.toString(keys), master, ErrorText.of(e)});
+                    new Object[] {Long.toString(keyCount), master, ErrorText.of(e)});
         }
         lastBackupPosition = position;
         return true;
@@ -121,7 +122,7 @@ public final class DataLossPolicy {
 
     private void refuseReads() {
         refusesReads = true;
-        data.servingState().addRestrictions(ServingState.STALE_REPLICA);
+        localDataset.servingState().addRestrictions(ServingState.STALE_REPLICA);
     }
 
     /// Whether the data here is known to differ from the master's.
@@ -130,7 +131,7 @@ public final class DataLossPolicy {
     }
 
     /// Called when this node has its master's data, or stops following.
-    public void reset() {
+    public void allowReadsAgain() {
         refusesReads = false;
     }
 }

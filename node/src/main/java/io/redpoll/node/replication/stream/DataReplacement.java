@@ -23,11 +23,11 @@ public final class DataReplacement {
     private static final long SNAPSHOT_PERMIT_WAIT_MS = 50;
     private static final long ROLLBACK_PERMIT_WAIT_MS = 200;
 
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Appliers appliers;
-    private final KeyspaceObservers observers;
-    private final SnapshotStarter snapshots;
-    private final Rewriter rewriter;
+    private final KeyspaceObservers keyspaceObservers;
+    private final SnapshotStarter snapshotStarter;
+    private final Rewriter aofRewriter;
 
     /// Loads the new keys.
     @FunctionalInterface
@@ -37,27 +37,28 @@ public final class DataReplacement {
     }
 
     public DataReplacement(
-            LocalData data,
+            LocalData localDataset,
             Appliers appliers,
-            KeyspaceObservers observers,
-            SnapshotStarter snapshots,
-            Rewriter rewriter) {
-        this.data = data;
+            KeyspaceObservers keyspaceObservers,
+            SnapshotStarter snapshotStarter,
+            Rewriter aofRewriter) {
+        this.localDataset = localDataset;
         this.appliers = appliers;
-        this.observers = observers;
-        this.snapshots = snapshots;
-        this.rewriter = rewriter;
+        this.keyspaceObservers = keyspaceObservers;
+        this.snapshotStarter = snapshotStarter;
+        this.aofRewriter = aofRewriter;
     }
 
     /// Begins a full resynchronization. For the parameters, see the constructor of [FullSync].
     FullSync beginFullSync(
             long startPosition,
-            EpochTable history,
+            EpochTable epochHistory,
             ReassemblyBuffer buffer,
-            long memoryBytes,
+            long masterMemoryBytes,
             BooleanSupplier isCancelled)
             throws IOException {
-        return new FullSync(data, appliers, this, startPosition, history, buffer, memoryBytes, isCancelled);
+        return new FullSync(
+                localDataset, appliers, this, startPosition, epochHistory, buffer, masterMemoryBytes, isCancelled);
     }
 
     /// Deletes all keys, all function libraries and the journal's history.
@@ -75,13 +76,13 @@ public final class DataReplacement {
         if (!acquireSnapshotPermit(ROLLBACK_PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
-        snapshots.lockForJournalApply();
+        snapshotStarter.lockForJournalApply();
         try {
-            return data.recovery().reloader().rollBackTo(position);
+            return localDataset.recovery().reloader().rollBackTo(position);
         } finally {
-            observers.reportDataReplaced();
-            snapshots.unlockAfterJournalApply();
-            snapshots.releasePermit();
+            keyspaceObservers.reportDataReplaced();
+            snapshotStarter.unlockAfterJournalApply();
+            snapshotStarter.releasePermit();
         }
     }
 
@@ -94,43 +95,44 @@ public final class DataReplacement {
     ///     replacement is cancelled
     /// @return false if it was cancelled, so that nothing was changed
     /// @throws IllegalStateException if a library cannot be loaded: nothing was changed
-    public boolean run(Keyspace newKeyspace, Runnable resetJournal, List<byte[]> libraries, BooleanSupplier isCancelled)
+    public boolean replaceWithLoadedKeyspace(
+            Keyspace newKeyspace, Runnable resetJournal, List<byte[]> libraries, BooleanSupplier isCancelled)
             throws InterruptedException {
-        var replacementOfLibraries = prepareLibraries(libraries);
+        var replaceLibrariesTask = prepareLibraries(libraries);
         if (!acquireSnapshotPermit(SNAPSHOT_PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
-        finishRewriteOrRelease(swapData(newKeyspace, resetJournal, replacementOfLibraries));
+        finishRewriteOrReleasePermit(swapData(newKeyspace, resetJournal, replaceLibrariesTask));
         return true;
     }
 
-    /// Like [#run], if there is no memory for old and new data together: deletes the old data before it loads the
-    /// new.
+    /// Like [#replaceWithLoadedKeyspace], if there is no memory for old and new data together: deletes the old
+    /// data before it loads the new.
     ///
     /// @throws IllegalStateException if the new data cannot be loaded: see [DataReloader#restoreDeletedData()]
-    public boolean runAfterDeletion(
-            Keyspace newKeyspace, Runnable resetJournal, Loading loading, BooleanSupplier isCancelled)
+    public boolean deleteOldDataThenLoad(
+            Keyspace newKeyspace, Runnable resetJournal, Loading loader, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
         if (!acquireSnapshotPermit(SNAPSHOT_PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
-        @Nullable Rewrite[] begun = {null};
+        @Nullable Rewrite[] begunRewrite = {null};
         @Nullable Exception[] failure = {null};
-        data.recovery().reloader().deleteAllAndLoad(() -> {
-            Runnable replacementOfLibraries;
+        localDataset.recovery().reloader().deleteAllAndLoad(() -> {
+            Runnable replaceLibrariesTask;
             try {
-                replacementOfLibraries = prepareLibraries(loading.load());
+                replaceLibrariesTask = prepareLibraries(loader.load());
             } catch (IOException | RuntimeException e) {
                 failure[0] = e;
                 newKeyspace.deleteAll();
-                data.recovery().reloader().restoreDeletedData();
-                observers.reportDataReplaced();
+                localDataset.recovery().reloader().restoreDeletedData();
+                keyspaceObservers.reportDataReplaced();
                 return;
             }
-            begun[0] = swapData(newKeyspace, resetJournal, replacementOfLibraries);
+            begunRewrite[0] = swapData(newKeyspace, resetJournal, replaceLibrariesTask);
         });
-        finishRewriteOrRelease(begun[0]);
+        finishRewriteOrReleasePermit(begunRewrite[0]);
         if (failure[0] != null) {
             throw new IllegalStateException(failure[0]);
         }
@@ -139,53 +141,53 @@ public final class DataReplacement {
 
     /// Waits until no snapshot is in progress, and keeps others from beginning.
     private boolean acquireSnapshotPermit(long pollMs, BooleanSupplier isCancelled) throws InterruptedException {
-        rewriter.cancel();
-        while (!snapshots.tryAcquirePermit(pollMs)) {
+        aofRewriter.cancel();
+        while (!snapshotStarter.tryAcquirePermit(pollMs)) {
             if (isCancelled.getAsBoolean()) {
                 return false;
             }
-            rewriter.cancel();
+            aofRewriter.cancel();
         }
         return true;
     }
 
-    private @Nullable Rewrite swapData(Keyspace newKeyspace, Runnable resetJournal, Runnable replacementOfLibraries) {
-        @Nullable Rewrite[] begun = {null};
-        snapshots.lockForJournalApply();
+    private @Nullable Rewrite swapData(Keyspace newKeyspace, Runnable resetJournal, Runnable replaceLibrariesTask) {
+        @Nullable Rewrite[] begunRewrite = {null};
+        snapshotStarter.lockForJournalApply();
         try {
-            data.keyspace().replaceContentFrom(newKeyspace, () -> {
-                data.keyspace().countChange();
-                replacementOfLibraries.run();
+            localDataset.keyspace().replaceContentFrom(newKeyspace, () -> {
+                localDataset.keyspace().countChange();
+                replaceLibrariesTask.run();
                 resetJournal.run();
-                data.recovery().missingWrites().clear();
-                begun[0] = beginRewrite();
+                localDataset.recovery().missingWrites().clear();
+                begunRewrite[0] = beginRewrite();
             });
-            observers.reportDataReplaced();
+            keyspaceObservers.reportDataReplaced();
         } finally {
-            snapshots.unlockAfterJournalApply();
+            snapshotStarter.unlockAfterJournalApply();
         }
-        return begun[0];
+        return begunRewrite[0];
     }
 
-    private void finishRewriteOrRelease(@Nullable Rewrite rewrite) {
+    private void finishRewriteOrReleasePermit(@Nullable Rewrite rewrite) {
         if (rewrite == null) {
-            snapshots.releasePermit();
+            snapshotStarter.releasePermit();
         } else {
-            rewriter.completeRewriteAfterFullSync(rewrite);
+            aofRewriter.completeRewriteAfterFullSync(rewrite);
         }
     }
 
     private Runnable prepareLibraries(List<byte[]> libraries) {
         try {
-            return data.recovery().libraries().prepareReplacement(libraries);
+            return localDataset.recovery().libraries().prepareReplacement(libraries);
         } catch (CommandException e) {
             throw new IllegalStateException("a library of functions cannot be loaded: " + e.getMessage(), e);
         }
     }
 
     private @Nullable Rewrite beginRewrite() {
-        data.journal().startRecording();
-        var writer = data.recovery().appendOnlyFile().writer();
-        return writer == null ? null : rewriter.beginRewriteForFullSync(writer);
+        localDataset.journal().startRecording();
+        var aofWriter = localDataset.recovery().appendOnlyFile().writer();
+        return aofWriter == null ? null : aofRewriter.beginRewriteForFullSync(aofWriter);
     }
 }

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by the replica's thread. If the master fails before the end, everything stays as it was.
 public final class FullSync implements FeedReceiver.Resynchronization {
-    private final LocalData data;
-    private final DataReplacement replacement;
+    private final LocalData localDataset;
+    private final DataReplacement dataReplacement;
     private final BooleanSupplier isCancelled;
     private final long startPosition;
     private final EpochTable epochHistory;
-    private final ReassemblyBuffer buffer;
-    private final MemoryThrottle throttle;
+    private final ReassemblyBuffer partialCommandBuffer;
+    private final MemoryThrottle memoryThrottle;
     private final Keyspace newKeyspace;
     private final Applier applier;
 
@@ -36,56 +36,57 @@ public final class FullSync implements FeedReceiver.Resynchronization {
 
     /// @param startPosition journal position of the snapshot
     /// @param epochHistory the epochs before that position
-    /// @param buffer an empty buffer for the received parts
-    /// @param memoryBytes how much memory the new data needs
+    /// @param partialCommandBuffer an empty buffer for the received parts
+    /// @param masterMemoryBytes how much memory the new data needs
     /// @param isCancelled checked while [#replaceData()] waits for other snapshots
     FullSync(
-            LocalData data,
+            LocalData localDataset,
             Appliers appliers,
-            DataReplacement replacement,
+            DataReplacement dataReplacement,
             long startPosition,
             EpochTable epochHistory,
-            ReassemblyBuffer buffer,
-            long memoryBytes,
+            ReassemblyBuffer partialCommandBuffer,
+            long masterMemoryBytes,
             BooleanSupplier isCancelled)
             throws IOException {
-        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && memoryBytes > MemoryCeiling.MEMORY_LIMIT_BYTES) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && masterMemoryBytes > MemoryCeiling.MEMORY_LIMIT_BYTES) {
             throw new ReplicaFullException();
         }
-        this.data = data;
-        this.replacement = replacement;
+        this.localDataset = localDataset;
+        this.dataReplacement = dataReplacement;
         this.isCancelled = isCancelled;
         this.startPosition = startPosition;
         this.epochHistory = epochHistory;
-        this.buffer = buffer;
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
-        this.spillFile = data.recovery().reloader().hasMemoryFor(memoryBytes)
+        this.partialCommandBuffer = partialCommandBuffer;
+        this.memoryThrottle = new MemoryThrottle(MemoryCeiling.PROCESS, localDataset.monotonicClock());
+        this.spillFile = localDataset.recovery().reloader().hasMemoryFor(masterMemoryBytes)
                 ? null
-                : data.recovery().newReceivedCommands();
-        this.newKeyspace = data.recovery().newKeyspace();
+                : localDataset.recovery().newReceivedCommands();
+        this.newKeyspace = localDataset.recovery().newKeyspace();
         newKeyspace.loadLimit().beginReplication();
         this.applier = appliers.forJournal(newKeyspace);
     }
 
     /// Applies the complete commands, and keeps an incomplete one at the end.
     @Override
-    public void addChunk(ByteString commands, boolean more) throws IOException {
-        boolean begins = !hasPartialCommand;
-        hasPartialCommand = more;
+    public void addChunk(ByteString commands, boolean endsWithinCommand) throws IOException {
+        boolean startsNewCommand = !hasPartialCommand;
+        hasPartialCommand = endsWithinCommand;
         if (spillFile != null) {
-            if (begins) {
+            if (startsNewCommand) {
                 spillFile.selectDefaultDatabase();
             }
             spillFile.append(commands.asReadOnlyByteBuffer());
             return;
         }
-        if (begins) {
+        if (startsNewCommand) {
             applier.begin();
         }
-        throttle.awaitRoom(commands.size());
-        buffer.add(commands);
-        buffer.discardFirst(applier.applyCompleteCommands(buffer.address(), buffer.size()));
-        if (!more && buffer.size() > 0) {
+        memoryThrottle.awaitRoom(commands.size());
+        partialCommandBuffer.add(commands);
+        partialCommandBuffer.discardLeadingBytes(
+                applier.applyCompleteCommands(partialCommandBuffer.address(), partialCommandBuffer.size()));
+        if (!endsWithinCommand && partialCommandBuffer.size() > 0) {
             throw new IllegalStateException("the snapshot ends within a command");
         }
     }
@@ -93,12 +94,13 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
     @Override
     public boolean replaceData() throws IOException, InterruptedException {
-        Runnable resetJournal = () -> data.journal().resetTo(startPosition, epochHistory);
+        Runnable resetJournal = () -> localDataset.journal().resetTo(startPosition, epochHistory);
         if (spillFile == null) {
             closeApplier();
-            return replacement.run(newKeyspace, resetJournal, applier.librarySources(), isCancelled);
+            return dataReplacement.replaceWithLoadedKeyspace(
+                    newKeyspace, resetJournal, applier.librarySources(), isCancelled);
         }
-        return replacement.runAfterDeletion(
+        return dataReplacement.deleteOldDataThenLoad(
                 newKeyspace,
                 resetJournal,
                 () -> {

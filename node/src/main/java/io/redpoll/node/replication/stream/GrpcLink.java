@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// master then waits. Other threads only start and stop the link and read its state for INFO. The event loop never
 /// takes a lock that its caller holds while it waits in [#stop()].
 public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
-    private static final long TICK_MS = 1_000;
+    private static final long TICK_INTERVAL_MS = 1_000;
     private static final long INVALIDATION_RETRY_MS = 1;
 
     /// The connect timeout. It is short because, after a network failure, a new attempt succeeds at once, while an old
@@ -45,21 +45,21 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     /// The limit for a master's message. Parts of data are smaller; published messages are limited by the queue
     /// for a replica.
-    private static final int MESSAGE_BYTES_MAX = Publications.QUEUED_BYTES_MAX + (64 << 10);
+    private static final int MESSAGE_BYTES_MAX = Publications.QUEUED_BYTES_PER_RECEIVER_MAX + (64 << 10);
 
     /// The flow-control window, as large as gRPC would choose for a fast, distant master. It is fixed, because
     /// otherwise gRPC sends an additional PING for each message to measure the round-trip time.
     private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
-    private final LocalData data;
+    private final LocalData localDataset;
     private final ReplicaData replicaData;
     private final PeerChannels peerChannels;
     private final EventLoop loop;
     private final Consumer<MasterLink> onMasterNeedsPsync;
-    private final FeedReceiver receiver;
+    private final FeedReceiver feedReceiver;
 
     /// Used only by the event loop.
-    private @Nullable Connections currentAttempt;
+    private @Nullable Connections currentConnectionAttempt;
 
     private boolean isInvalidationScheduled;
 
@@ -71,45 +71,45 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     /// @param loop must not be shut down while links use it
     /// @param onMasterNeedsPsync called if the master turns out to need PSYNC; must not block
-    /// @param newReceiver creates the receiver that applies to `replicaData`
+    /// @param feedReceiverFactory creates the receiver that applies to `replicaData`
     public GrpcLink(
-            LocalData data,
+            LocalData localDataset,
             ReplicaData replicaData,
             PeerChannels peerChannels,
             EventLoop loop,
             Consumer<MasterLink> onMasterNeedsPsync,
-            Function<FeedReceiver.Transport, FeedReceiver> newReceiver) {
-        this.data = data;
+            Function<FeedReceiver.Transport, FeedReceiver> feedReceiverFactory) {
+        this.localDataset = localDataset;
         this.replicaData = replicaData;
         this.peerChannels = peerChannels;
         this.loop = loop;
         this.onMasterNeedsPsync = onMasterNeedsPsync;
-        this.receiver = newReceiver.apply(this);
+        this.feedReceiver = feedReceiverFactory.apply(this);
     }
 
     @Override
     public void start() {
-        loop.execute(receiver::connect);
-        schedule(this::tick, TICK_MS);
+        loop.execute(feedReceiver::connect);
+        schedule(this::tick, TICK_INTERVAL_MS);
     }
 
     private void tick() {
-        if (!receiver.isStopped()) {
-            receiver.reconnectIfTimedOut();
+        if (!feedReceiver.isStopped()) {
+            feedReceiver.reconnectIfTimedOut();
             replicaData.releaseCachedBlocks();
-            schedule(this::tick, TICK_MS);
+            schedule(this::tick, TICK_INTERVAL_MS);
         }
     }
 
     private void onMasterMessage(MasterMessage message) {
-        receiver.onMessage(message);
+        feedReceiver.onMessage(message);
         if (!isInvalidationScheduled) {
             sendInvalidations();
         }
     }
 
     private void sendInvalidations() {
-        isInvalidationScheduled = !receiver.isStopped() && !replicaData.trySendInvalidations();
+        isInvalidationScheduled = !feedReceiver.isStopped() && !replicaData.trySendInvalidations();
         if (isInvalidationScheduled) {
             schedule(this::sendInvalidations, INVALIDATION_RETRY_MS);
         }
@@ -117,86 +117,86 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     @Override
     public void stop() {
-        receiver.stop();
+        feedReceiver.stop();
         replicaData.cancelWaits();
-        var ended = new CompletableFuture<@Nullable Void>();
+        var stopCompleted = new CompletableFuture<@Nullable Void>();
         try {
             loop.execute(() -> {
                 try {
-                    receiver.disconnect();
+                    feedReceiver.disconnect();
                     replicaData.close();
                 } finally {
                     timers.forEach(timer -> timer.cancel(false));
-                    ended.complete(null);
+                    stopCompleted.complete(null);
                 }
             });
         } catch (RejectedExecutionException closed) {
             return;
         }
-        ended.join();
+        stopCompleted.join();
     }
 
     @Override
     public Master master() {
-        return receiver.master();
+        return feedReceiver.master();
     }
 
     @Override
     public FeedReceiver.Link linkState() {
-        return receiver.linkState();
+        return feedReceiver.linkState();
     }
 
     @Override
     public @Nullable ReplicationChain upstreamChain() {
-        return receiver.replicationChain();
+        return feedReceiver.replicationChain();
     }
 
     @Override
     public boolean hasCompleteCopy() {
-        return receiver.hasCompleteCopy();
+        return feedReceiver.hasCompleteCopy();
     }
 
     @Override
     public boolean hasMasterData() {
-        return receiver.hasSyncedWithMaster();
+        return feedReceiver.hasSyncedWithMaster();
     }
 
     @Override
     public boolean mayReplaceLocalData() {
-        return receiver.masterMayReplaceData();
+        return feedReceiver.masterMayReplaceData();
     }
 
     @Override
     public boolean isReplacedDataDurable() {
-        return master().mayReplaceData()
+        return master().mayReplaceReplicaData()
                 && linkState() == FeedReceiver.Link.CONNECTED
-                && (data.recovery().appendOnlyFile().writer() == null
-                        || data.journal().file().durable() > 0);
+                && (localDataset.recovery().appendOnlyFile().writer() == null
+                        || localDataset.journal().file().durable() > 0);
     }
 
     @Override
-    public void onDataReplaced() {
-        receiver.forbidDataReplacement();
+    public void onReplacedDataDurable() {
+        feedReceiver.forbidDataReplacement();
     }
 
     @Override
     public long lastHeardAtNs() {
-        return receiver.lastHeardAtNs();
+        return feedReceiver.lastHeardAtNs();
     }
 
     @Override
     public long downSinceNs() {
-        return receiver.linkDownSinceNs();
+        return feedReceiver.linkDownSinceNs();
     }
 
     @Override
     public String linkError() {
-        return receiver.linkError();
+        return feedReceiver.linkError();
     }
 
     @Override
-    public long syncReceivedBytes() {
-        return receiver.snapshotBytesReceived();
+    public long fullSyncReceivedBytes() {
+        return feedReceiver.snapshotBytesReceived();
     }
 
     @Override
@@ -212,27 +212,27 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     private void acknowledge() {
         isAckQueued.set(false);
-        receiver.acknowledge();
+        feedReceiver.acknowledge();
     }
 
     @Override
     public void connect(Master master) {
-        currentAttempt = new Connections(master);
+        currentConnectionAttempt = new Connections(master);
     }
 
     @Override
     public void send(ReplicaMessage message) {
-        if (currentAttempt != null) {
-            currentAttempt.send(message);
+        if (currentConnectionAttempt != null) {
+            currentConnectionAttempt.send(message);
         }
     }
 
     @Override
     public void disconnect() {
-        var ended = currentAttempt;
-        currentAttempt = null;
-        if (ended != null) {
-            ended.channels.forEach(ManagedChannel::shutdownNow);
+        var endedAttempt = currentConnectionAttempt;
+        currentConnectionAttempt = null;
+        if (endedAttempt != null) {
+            endedAttempt.channels.forEach(ManagedChannel::shutdownNow);
         }
         replicaData.dropIncompleteRecord();
     }
@@ -257,7 +257,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private final class Connections {
         private final Master master;
         private final List<ManagedChannel> channels = new ArrayList<>();
-        private @Nullable ReplicaMessage hello;
+        private @Nullable ReplicaMessage helloMessage;
         private @Nullable ClientCallStreamObserver<ReplicaMessage> requestStream;
 
         /// The newest acknowledgement, while the master does not read. It makes the earlier ones needless.
@@ -272,7 +272,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
                 unsentAck = message;
                 sendAck();
             } else if (message.hasHello()) {
-                hello = message;
+                helloMessage = message;
                 var request =
                         StandbyRequest.newBuilder().setNodeId(message.getHello().getNodeId());
                 openChannel(peerChannels.builderFor(master.host(), master.port()))
@@ -300,7 +300,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         }
 
         private void onStandbyHeartbeat() {
-            receiver.noteMasterAlive();
+            feedReceiver.noteMasterAlive();
             if (requestStream == null) {
                 openStream(peerChannels.builderForReplication(master.host(), master.port()));
             }
@@ -309,7 +309,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         private void openStream(NettyChannelBuilder builder) {
             requestStream = (ClientCallStreamObserver<ReplicaMessage>)
                     openChannel(builder).stream(new Receiver<>(GrpcLink.this::onMasterMessage));
-            requestStream.onNext(Objects.requireNonNull(hello));
+            requestStream.onNext(Objects.requireNonNull(helloMessage));
         }
 
         private void onFailure(Throwable failure) {
@@ -317,16 +317,16 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             var reason = (PeerErrors.isAccessDenied(failure) ? "Unable to AUTH to MASTER: " : "")
                     + PeerErrors.describe(failure);
             if (PeerErrors.isPeerNotRedpoll(failure)
-                    && receiver.isMasterSetByOperator()
-                    && !data.servingState().isClusterEnabled()) {
-                receiver.disconnect();
+                    && feedReceiver.isMasterSetByOperator()
+                    && !localDataset.servingState().isClusterEnabled()) {
+                feedReceiver.disconnect();
                 onMasterNeedsPsync.accept(GrpcLink.this);
             } else if (requestStream == null && PeerErrors.isMethodNotOffered(failure)) {
                 openStream(peerChannels.builderForBulkTransfer(master.host(), master.port()));
             } else if (PeerErrors.isMisconfigured(failure)) {
-                receiver.warnAndReconnectLater(reason);
+                feedReceiver.warnAndReconnectLater(reason);
             } else {
-                receiver.warnAndReconnect(reason);
+                feedReceiver.warnAndReconnect(reason);
             }
         }
 
@@ -344,7 +344,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             }
 
             private boolean isCurrentAttempt() {
-                return currentAttempt == Connections.this && !receiver.isStopped();
+                return currentConnectionAttempt == Connections.this && !feedReceiver.isStopped();
             }
 
             @Override
@@ -369,7 +369,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             @Override
             public void onCompleted() {
                 if (isCurrentAttempt()) {
-                    receiver.reconnect();
+                    feedReceiver.reconnect();
                 }
             }
         }

@@ -33,18 +33,18 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private static final long HEARTBEAT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int PUBLICATIONS_PER_TURN_MAX = 64;
 
-    private final LocalData data;
-    private final SnapshotStarter snapshots;
+    private final LocalData localDataset;
+    private final SnapshotStarter snapshotStarter;
     private final ConnectedReplicas replicas;
-    private final Hello hello;
+    private final Hello replicaHello;
     private final String host;
     private final ServerCallStreamObserver<MasterMessage> replicaStream;
     private final SingleThreadEventLoop loop;
     private final Supplier<@Nullable ReplicationChain> upstreamChain;
     private final Feed feed;
     private final Thread syncThread;
-    private final Outbox publications;
-    private final AtomicBoolean hasWarnedOfLostMessages = new AtomicBoolean();
+    private final Outbox pubSubOutbox;
+    private final AtomicBoolean hasWarnedOfLostPublications = new AtomicBoolean();
     private final Runnable sendPendingTask = this::sendPending;
     private final Runnable afterLoopIterationTask = this::afterLoopIteration;
 
@@ -64,36 +64,43 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     private volatile @Nullable Future<?> wakeTimer;
     private volatile boolean isClosed;
-    private long timeoutNs;
+    private long replicationTimeoutNs;
 
     /// @param host address of the replica: the one that it announces, otherwise that of the connection
     /// @param loop the event loop of the connection
     /// @param upstreamChain the source of this node's journal; null while it is a replica that has lost its master
     public GrpcReplica(
-            LocalData data,
-            SnapshotStarter snapshots,
+            LocalData localDataset,
+            SnapshotStarter snapshotStarter,
             ConnectedReplicas replicas,
             Feed.Term term,
-            Hello hello,
+            Hello replicaHello,
             String host,
             ServerCallStreamObserver<MasterMessage> replicaStream,
             SingleThreadEventLoop loop,
             Supplier<@Nullable ReplicationChain> upstreamChain) {
-        this.data = data;
-        this.snapshots = snapshots;
+        this.localDataset = localDataset;
+        this.snapshotStarter = snapshotStarter;
         this.replicas = replicas;
-        this.hello = hello;
+        this.replicaHello = replicaHello;
         this.host = host;
         this.replicaStream = replicaStream;
         this.loop = loop;
         this.upstreamChain = upstreamChain;
-        this.nextWakeAtNs = data.monotonicClock().nowNs();
-        this.publications = new Outbox(replicas.droppedMessages());
+        this.nextWakeAtNs = localDataset.monotonicClock().nowNs();
+        this.pubSubOutbox = new Outbox(replicas.droppedPubSubMessageCount());
         var limits = new Feed.Limits(replicas.messageBytesMax(), HEARTBEAT_INTERVAL_NS);
         this.feed = new Feed(
-                new Source(), this, data.journal(), replicas.quorum(), term, hello, limits, data.monotonicClock());
+                new Source(),
+                this,
+                localDataset.journal(),
+                replicas.quorum(),
+                term,
+                replicaHello,
+                limits,
+                localDataset.monotonicClock());
         this.syncThread = Thread.ofPlatform()
-                .name("feed " + host + ":" + hello.getPort())
+                .name("feed " + host + ":" + replicaHello.getPort())
                 .daemon()
                 .unstarted(this::runPartialOrFullSync);
     }
@@ -102,7 +109,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     ///
     /// @param timeoutSeconds `repl-timeout`
     public void start(int timeoutSeconds) {
-        timeoutNs = TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        replicationTimeoutNs = TimeUnit.SECONDS.toNanos(timeoutSeconds);
         syncThread.start();
     }
 
@@ -111,12 +118,12 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     public String nodeId() {
-        return hello.getNodeId();
+        return replicaHello.getNodeId();
     }
 
     /// Whether it had `replica-priority 0` when it connected.
     boolean hasZeroPriority() {
-        return hello.getNeverElected();
+        return replicaHello.getNeverElected();
     }
 
     public ReplicaProgress progress() {
@@ -124,7 +131,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     public String name() {
-        return "replica " + host + ":" + hello.getPort();
+        return "replica " + host + ":" + replicaHello.getPort();
     }
 
     @Override
@@ -134,7 +141,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     @Override
     public int port() {
-        return hello.getPort();
+        return replicaHello.getPort();
     }
 
     @Override
@@ -178,9 +185,9 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         if (!isOnline()) {
             return;
         }
-        if (publications.offer(publication)) {
+        if (pubSubOutbox.offer(publication)) {
             wake();
-        } else if (hasWarnedOfLostMessages.compareAndSet(false, true)) {
+        } else if (hasWarnedOfLostPublications.compareAndSet(false, true)) {
             LOG.log(Level.WARNING, "Pub/sub messages for {0} were lost: it reads them too slowly", name());
         }
     }
@@ -213,7 +220,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         try {
             loop.execute(this::wakePeriodically);
             if (!tryPartialSync()) {
-                new SnapshotSender(data, snapshots, feed, this, timeoutNs).run(() -> {
+                new SnapshotSender(localDataset, snapshotStarter, feed, this, replicationTimeoutNs).run(() -> {
                     replicas.countFullSync();
                     stage = Stage.SEND_BULK;
                 });
@@ -232,14 +239,16 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     private boolean tryPartialSync() {
-        long position = feed.tryPartialSync();
-        if (position >= 0) {
+        long resumePosition = feed.tryPartialSync();
+        if (resumePosition >= 0) {
             replicas.countPartialSync();
             LOG.log(Level.INFO, "Partial resynchronization of {0} from position {1}, {2} bytes behind", new Object[] {
-                name(), Long.toString(position), Long.toString(data.journal().end() - position)
+                name(),
+                Long.toString(resumePosition),
+                Long.toString(localDataset.journal().end() - resumePosition)
             });
         }
-        return position >= 0;
+        return resumePosition >= 0;
     }
 
     private void onFailure(Exception failure) {
@@ -257,9 +266,9 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private void wakePeriodically() {
         if (!isClosed) {
             wake();
-            long leftNs = isStreaming ? feed.timeUntilHeartbeatNs() : 0;
-            long delayNs = leftNs > 0 ? leftNs : HEARTBEAT_INTERVAL_NS;
-            nextWakeAtNs = data.monotonicClock().nowNs() + delayNs;
+            long untilHeartbeatNs = isStreaming ? feed.timeUntilHeartbeatNs() : 0;
+            long delayNs = untilHeartbeatNs > 0 ? untilHeartbeatNs : HEARTBEAT_INTERVAL_NS;
+            nextWakeAtNs = localDataset.monotonicClock().nowNs() + delayNs;
             wakeTimer = loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
         }
         if (isClosed) {
@@ -269,20 +278,20 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     /// The task would keep the replica's request in the heap, which is not charged any more.
     private void cancelWakeTimer() {
-        var pending = wakeTimer;
-        if (pending != null) {
-            pending.cancel(false);
+        var timerTask = wakeTimer;
+        if (timerTask != null) {
+            timerTask.cancel(false);
         }
     }
 
     /// For how long a command has kept the event loop from looking at this stream; not positive if it has not.
     public long eventLoopStallNs() {
-        return data.monotonicClock().nowNs() - nextWakeAtNs;
+        return localDataset.monotonicClock().nowNs() - nextWakeAtNs;
     }
 
     private void sendPending() {
         isWakeRequested = false;
-        if (feed.hasEnded()) {
+        if (feed.checkHasEnded()) {
             close(); // `isSendScheduled` stays set, so this does not run again
             return;
         }
@@ -300,12 +309,13 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     /// The replica does not acknowledge these messages, so they do not postpone the next heartbeat.
     private void sendPublications() {
         for (int count = 0; count < PUBLICATIONS_PER_TURN_MAX && replicaStream.isReady(); count++) {
-            var next = publications.poll();
-            if (next == null) {
-                hasWarnedOfLostMessages.set(false);
+            var publication = pubSubOutbox.pollDroppingIfMemoryIsLow();
+            if (publication == null) {
+                hasWarnedOfLostPublications.set(false);
                 return;
             }
-            replicaStream.onNext(MasterMessage.newBuilder().setPublication(next).build());
+            replicaStream.onNext(
+                    MasterMessage.newBuilder().setPublication(publication).build());
         }
         wake();
     }
@@ -321,12 +331,12 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private void close() {
         isClosed = true;
         cancelWakeTimer();
-        publications.close();
-        var last = feed.close();
+        pubSubOutbox.close();
+        var finalMessage = feed.closeAndBuildRefusal();
         replicas.remove(this);
         try {
             if (!replicaStream.isCancelled()) {
-                replicaStream.onNext(last);
+                replicaStream.onNext(finalMessage);
                 replicaStream.onCompleted();
             }
         } catch (StatusRuntimeException | IllegalStateException | RejectedExecutionException gone) {
@@ -337,17 +347,17 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private final class Source implements Feed.Node {
         @Override
         public long keyCount() {
-            return data.keyCount();
+            return localDataset.keyCount();
         }
 
         @Override
         public long usedMemory() {
-            return data.keyspace().usedMemory();
+            return localDataset.keyspace().usedMemory();
         }
 
         @Override
         public long oldestResumablePosition() {
-            return data.recovery().missingWrites().earliestResumePosition();
+            return localDataset.recovery().missingWrites().earliestResumePosition();
         }
 
         @Override

@@ -19,7 +19,7 @@ public interface MasterLink {
 
     /// Whether the link already goes to this master, so that nothing has to change.
     default boolean isReusableFor(Master target) {
-        return master().hasSameAddress(target) && (!target.mayReplaceData() || mayReplaceLocalData());
+        return master().hasSameAddress(target) && (!target.mayReplaceReplicaData() || mayReplaceLocalData());
     }
 
     /// The source of the journal that this node passes on to its own replicas; null while it receives none.
@@ -40,7 +40,7 @@ public interface MasterLink {
     boolean isReplacedDataDurable();
 
     /// Called when the master's data has arrived. From now on, this master may no longer replace newer data here.
-    void onDataReplaced();
+    void onReplacedDataDurable();
 
     long lastHeardAtNs();
 
@@ -51,7 +51,7 @@ public interface MasterLink {
     String linkError();
 
     /// Bytes of a snapshot received so far.
-    long syncReceivedBytes();
+    long fullSyncReceivedBytes();
 
     /// Called by the thread of the append-only file when more of it is on disk.
     default void onAofSynced() {}

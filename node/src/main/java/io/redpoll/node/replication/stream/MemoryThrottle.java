@@ -11,14 +11,14 @@ public final class MemoryThrottle {
     private static final long DELAY_NS_PER_BYTE = 200;
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long DELAY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long DELAY_PER_CALL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(250);
 
     /// The sum of all delays until there is room again.
-    private static final long TOTAL_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long UNINTERRUPTED_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private final MemoryCeiling ceiling;
     private final MonotonicClock clock;
-    private long totalDelayNs;
+    private long uninterruptedDelayNs;
 
     public MemoryThrottle(MemoryCeiling ceiling, MonotonicClock clock) {
         this.ceiling = ceiling;
@@ -27,17 +27,17 @@ public final class MemoryThrottle {
 
     /// Called before this many bytes of memory are filled. The caller holds no lock.
     public void awaitRoom(long bytes) {
-        long leftNs = Math.min(bytes * DELAY_NS_PER_BYTE, DELAY_NS_MAX);
+        long remainingWaitNs = Math.min(bytes * DELAY_NS_PER_BYTE, DELAY_PER_CALL_NS_MAX);
         while (ceiling.isNearCeiling() || !ceiling.hasRoom(bytes)) {
-            if (leftNs <= 0 || totalDelayNs >= TOTAL_DELAY_NS_MAX) {
+            if (remainingWaitNs <= 0 || uninterruptedDelayNs >= UNINTERRUPTED_DELAY_NS_MAX) {
                 return;
             }
             long beganNs = clock.nowNs();
-            clock.parkNs(this, Math.min(leftNs, POLL_INTERVAL_NS));
+            clock.parkNs(this, Math.min(remainingWaitNs, POLL_INTERVAL_NS));
             long waitedNs = clock.nowNs() - beganNs;
-            leftNs -= waitedNs;
-            totalDelayNs += waitedNs;
+            remainingWaitNs -= waitedNs;
+            uninterruptedDelayNs += waitedNs;
         }
-        totalDelayNs = 0;
+        uninterruptedDelayNs = 0;
     }
 }

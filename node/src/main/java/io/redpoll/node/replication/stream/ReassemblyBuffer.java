@@ -25,9 +25,9 @@ public final class ReassemblyBuffer implements AutoCloseable {
     private static final int RETAINED_CAPACITY_BYTES = 1 << 20;
 
     private final ForcedReservation memoryReservationForCopies = new ForcedReservation(MemoryCeiling.PROCESS);
-    private ByteBuf buffer = allocate();
+    private ByteBuf buffer = allocateInitialBuffer();
 
-    private static ByteBuf allocate() {
+    private static ByteBuf allocateInitialBuffer() {
         return UnpooledByteBufAllocator.DEFAULT.directBuffer(RETAINED_CAPACITY_BYTES);
     }
 
@@ -67,18 +67,18 @@ public final class ReassemblyBuffer implements AutoCloseable {
     }
 
     /// Removes the first `bytes` bytes, and moves the rest to the start.
-    public void discardFirst(int bytes) {
-        int left = size() - bytes;
-        if (left == 0) {
+    public void discardLeadingBytes(int bytes) {
+        int remainingBytes = size() - bytes;
+        if (remainingBytes == 0) {
             clear();
         } else if (bytes > 0) {
             memoryReservationForCopies.close();
-            Memory.move(address() + bytes, address(), left);
-            buffer.writerIndex(left);
-            if (left <= RETAINED_CAPACITY_BYTES && buffer.capacity() > 4 * RETAINED_CAPACITY_BYTES) {
-                var large = buffer;
-                buffer = allocate().writeBytes(large);
-                large.release();
+            Memory.move(address() + bytes, address(), remainingBytes);
+            buffer.writerIndex(remainingBytes);
+            if (remainingBytes <= RETAINED_CAPACITY_BYTES && buffer.capacity() > 4 * RETAINED_CAPACITY_BYTES) {
+                var oversizedBuffer = buffer;
+                buffer = allocateInitialBuffer().writeBytes(oversizedBuffer);
+                oversizedBuffer.release();
             }
         }
     }
@@ -87,7 +87,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
         memoryReservationForCopies.close();
         if (buffer.capacity() > RETAINED_CAPACITY_BYTES) {
             buffer.release();
-            buffer = allocate();
+            buffer = allocateInitialBuffer();
         }
         buffer.clear();
     }

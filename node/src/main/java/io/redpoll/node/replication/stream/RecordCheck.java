@@ -26,21 +26,23 @@ final class RecordCheck {
 
     /// @param frameAddress the address of a complete frame with commands
     /// @throws IllegalStateException if the record is refused
-    void check(long frameAddress) {
+    void requireValidRecord(long frameAddress) {
         requireValidDatabase(Frame.db(frameAddress));
         boolean isTransaction = (Frame.flags(frameAddress) & Frame.FLAG_TRANSACTION) != 0;
-        long end = Frame.payloadAddress(frameAddress) + Frame.payloadLength(frameAddress);
+        long payloadEndAddress = Frame.payloadAddress(frameAddress) + Frame.payloadLength(frameAddress);
         try {
-            for (long at = Frame.payloadAddress(frameAddress); at < end; at = requests.endAddress(0)) {
+            for (long commandAddress = Frame.payloadAddress(frameAddress);
+                    commandAddress < payloadEndAddress;
+                    commandAddress = requests.endAddress(0)) {
                 requests.clear();
-                long next = reader.read(at, end, requests, 1);
+                long nextCommandAddress = reader.read(commandAddress, payloadEndAddress, requests, 1);
                 if (requests.count() == 0
-                        || requests.startAddress(0) != at
+                        || requests.startAddress(0) != commandAddress
                         || requests.isInline(0)
-                        || (next < end && !isTransaction)) {
+                        || (nextCommandAddress < payloadEndAddress && !isTransaction)) {
                     throw new IllegalStateException("a record is malformed, or has too many arguments for the heap");
                 }
-                checkCommand(isTransaction);
+                requireValidCommand(isTransaction);
             }
         } finally {
             reader.reset();
@@ -48,7 +50,7 @@ final class RecordCheck {
         }
     }
 
-    private void checkCommand(boolean isTransaction) {
+    private void requireValidCommand(boolean isTransaction) {
         var command = commandFinder.find(requests, 0);
         if (!command.isJournalled() || !command.acceptsArgumentCount(requests.argumentCount(0))) {
             throw new IllegalStateException(

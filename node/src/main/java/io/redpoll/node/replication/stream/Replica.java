@@ -11,7 +11,7 @@ public interface Replica {
         SEND_BULK,
         ONLINE;
 
-        public String infoName() {
+        public String nameInInfoReply() {
             return Ascii.toLowerCase(name());
         }
     }

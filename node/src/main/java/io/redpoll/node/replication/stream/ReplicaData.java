@@ -21,40 +21,40 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private static final long DISK_CONGESTION_POLL_NS = 1_000_000;
 
-    private final LocalData data;
+    private final LocalData localDataset;
     private final Appliers appliers;
-    private final SnapshotStarter snapshots;
-    private final DataReplacement replacement;
+    private final SnapshotStarter snapshotStarter;
+    private final DataReplacement dataReplacement;
     private final DataLossPolicy dataLossPolicy;
     private final Consumer<Publication> onPublished;
-    private final ReassemblyBuffer buffer = new ReassemblyBuffer();
-    private final MemoryThrottle throttle;
-    private final RecordCheck recordCheck;
+    private final ReassemblyBuffer incomingFramesBuffer = new ReassemblyBuffer();
+    private final MemoryThrottle memoryThrottle;
+    private final RecordCheck recordValidator;
     private @Nullable Applier applier;
 
     /// When the last broadcast has ended, and how long it has taken.
-    private long invalidationEndedAtNs;
+    private long lastInvalidationEndedAtNs;
 
-    private long invalidationDurationNs;
+    private long lastInvalidationDurationNs;
     private volatile boolean isCancelled;
 
     /// @param onPublished receives the messages that are published on the master
     ReplicaData(
-            LocalData data,
+            LocalData localDataset,
             Appliers appliers,
-            SnapshotStarter snapshots,
-            DataReplacement replacement,
-            RecordCheck recordCheck,
+            SnapshotStarter snapshotStarter,
+            DataReplacement dataReplacement,
+            RecordCheck recordValidator,
             DataLossPolicy dataLossPolicy,
             Consumer<Publication> onPublished) {
-        this.data = data;
+        this.localDataset = localDataset;
         this.appliers = appliers;
-        this.snapshots = snapshots;
-        this.replacement = replacement;
+        this.snapshotStarter = snapshotStarter;
+        this.dataReplacement = dataReplacement;
         this.dataLossPolicy = dataLossPolicy;
         this.onPublished = onPublished;
-        this.recordCheck = recordCheck;
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
+        this.recordValidator = recordValidator;
+        this.memoryThrottle = new MemoryThrottle(MemoryCeiling.PROCESS, localDataset.monotonicClock());
     }
 
     /// Ends all waits soon. Called by any thread.
@@ -64,22 +64,23 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public long keyCount() {
-        return data.keyCount();
+        return localDataset.keyCount();
     }
 
     @Override
     public boolean hasUnappliedRecord() {
-        return data.recovery().missingWrites().hasAny();
+        return localDataset.recovery().missingWrites().hasAny();
     }
 
     @Override
     public boolean isDiskFull() {
-        return data.servingState().hasRestriction(ServingState.DISK_FULL);
+        return localDataset.servingState().hasRestriction(ServingState.DISK_FULL);
     }
 
     @Override
-    public boolean allowsDataReplacement(Master master, String loss) throws IOException, InterruptedException {
-        return dataLossPolicy.tryAllowDataReplacement(master, loss, () -> isCancelled);
+    public boolean allowsDataReplacement(Master master, String lossDescription)
+            throws IOException, InterruptedException {
+        return dataLossPolicy.tryAllowDataReplacement(master, lossDescription, () -> isCancelled);
     }
 
     @Override
@@ -89,69 +90,77 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public boolean rollBackTo(long position) throws IOException, InterruptedException {
-        return replacement.rollBackTo(position, () -> isCancelled);
+        return dataReplacement.rollBackTo(position, () -> isCancelled);
     }
 
     @Override
     public void countLostBytes(long bytes) {
-        data.recovery().reloader().addRolledBackBytes(bytes);
+        localDataset.recovery().reloader().addRolledBackBytes(bytes);
     }
 
     @Override
-    public FullSync beginFullSync(Welcome welcome, EpochTable history) throws IOException {
-        return replacement.beginFullSync(
-                welcome.getStartOffset(), history, buffer, welcome.getMemoryBytes(), () -> isCancelled);
+    public FullSync beginFullSync(Welcome welcome, EpochTable epochHistory) throws IOException {
+        return dataReplacement.beginFullSync(
+                welcome.getStartOffset(),
+                epochHistory,
+                incomingFramesBuffer,
+                welcome.getMemoryBytes(),
+                () -> isCancelled);
     }
 
     @Override
     public void append(Frames frames) {
-        long offset = frames.getOffset() - buffer.size();
-        buffer.add(frames.getBytes());
+        long journalOffset = frames.getOffset() - incomingFramesBuffer.size();
+        incomingFramesBuffer.add(frames.getBytes());
         if (frames.getMore()) {
-            throttle.awaitRoom(frames.getBytes().size());
+            memoryThrottle.awaitRoom(frames.getBytes().size());
             return;
         }
-        validateFrames(buffer.address(), buffer.size());
-        throttle.awaitRoom(2L * buffer.size()); // for the journal and for the data
-        LoadLimit.requireRoomForMasterData(2L * buffer.size());
-        data.journal().requireEndsAt(offset);
-        applyAndAppendToJournal(offset);
+        validateFrames(incomingFramesBuffer.address(), incomingFramesBuffer.size());
+        memoryThrottle.awaitRoom(2L * incomingFramesBuffer.size()); // for the journal and for the data
+        LoadLimit.requireRoomForMasterData(2L * incomingFramesBuffer.size());
+        localDataset.journal().requireEndsAt(journalOffset);
+        applyAndAppendToJournal(journalOffset);
     }
 
     /// Records that fail are kept, because a newer version may be able to apply them. But not under a memory limit, or
     /// if the heap was short: the commands that have not run may be too large for the next start.
-    private void applyAndAppendToJournal(long offset) {
-        var limit = data.keyspace().loadLimit();
-        snapshots.lockForJournalApply();
-        limit.beginReplication();
-        boolean mayKeep = MemoryCeiling.MEMORY_LIMIT_BYTES == 0;
+    private void applyAndAppendToJournal(long journalOffset) {
+        var loadLimit = localDataset.keyspace().loadLimit();
+        snapshotStarter.lockForJournalApply();
+        loadLimit.beginReplication();
+        boolean mayAppendToJournal = MemoryCeiling.MEMORY_LIMIT_BYTES == 0;
         try {
-            applyFrames(buffer.address(), buffer.size());
-            mayKeep = true;
+            applyFrames(incomingFramesBuffer.address(), incomingFramesBuffer.size());
+            mayAppendToJournal = true;
         } finally {
-            limit.endReplication();
+            loadLimit.endReplication();
             try {
-                if (mayKeep && !limit.isExceeded()) {
-                    data.journal().appendFrames(offset, buffer.address(), buffer.size());
+                if (mayAppendToJournal && !loadLimit.isExceeded()) {
+                    localDataset
+                            .journal()
+                            .appendFrames(journalOffset, incomingFramesBuffer.address(), incomingFramesBuffer.size());
                 }
             } finally {
-                snapshots.unlockAfterJournalApply();
+                snapshotStarter.unlockAfterJournalApply();
             }
         }
-        buffer.clear();
+        incomingFramesBuffer.clear();
     }
 
     /// Keeps records out of the journal with which the append-only file could not be loaded.
     private void validateFrames(long address, int length) {
         Frame.requireWholeFrames(address, length);
         try {
-            for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
-                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
-                    recordCheck.check(frame);
+            for (long frameAddress = address;
+                    frameAddress < address + length;
+                    frameAddress += Frame.totalBytes(frameAddress)) {
+                if ((Frame.flags(frameAddress) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
+                    recordValidator.requireValidRecord(frameAddress);
                 }
             }
         } catch (IllegalStateException e) {
-            data.recovery().missingWrites().onApplyFailed();
+            localDataset.recovery().missingWrites().onApplyFailed();
             throw e;
         }
     }
@@ -159,17 +168,22 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private void applyFrames(long address, int length) {
         try {
             if (applier == null) {
-                applier = appliers.forJournal(data.keyspace());
+                applier = appliers.forJournal(localDataset.keyspace());
                 applier.deferInvalidations();
             }
-            for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
-                if ((Frame.flags(frame) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
-                    applier.applyRecord(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
+            for (long frameAddress = address;
+                    frameAddress < address + length;
+                    frameAddress += Frame.totalBytes(frameAddress)) {
+                if ((Frame.flags(frameAddress) & (Frame.FLAG_EPOCH_START | Frame.FLAG_NOOP)) == 0) {
+                    applier.applyRecord(
+                            Frame.db(frameAddress),
+                            Frame.payloadAddress(frameAddress),
+                            Frame.payloadLength(frameAddress));
                 }
             }
-            data.keyspace().loadLimit().requireRoom(length); // for the journal
+            localDataset.keyspace().loadLimit().requireRoom(length); // for the journal
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
-            data.recovery().missingWrites().onApplyFailed();
+            localDataset.recovery().missingWrites().onApplyFailed();
             throw new IllegalStateException(e);
         }
     }
@@ -182,13 +196,13 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         if (applier == null || !applier.hasPendingInvalidations()) {
             return true;
         }
-        long beganNs = data.monotonicClock().nowNs();
-        if (invalidationDurationNs > 0 && beganNs - invalidationEndedAtNs < invalidationDurationNs) {
+        long beganNs = localDataset.monotonicClock().nowNs();
+        if (lastInvalidationDurationNs > 0 && beganNs - lastInvalidationEndedAtNs < lastInvalidationDurationNs) {
             return false;
         }
         applier.sendInvalidations();
-        invalidationEndedAtNs = data.monotonicClock().nowNs();
-        invalidationDurationNs = invalidationEndedAtNs - beganNs;
+        lastInvalidationEndedAtNs = localDataset.monotonicClock().nowNs();
+        lastInvalidationDurationNs = lastInvalidationEndedAtNs - beganNs;
         return true;
     }
 
@@ -201,20 +215,20 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     /// Called when the connection has ended.
     void dropIncompleteRecord() {
-        buffer.clear();
+        incomingFramesBuffer.clear();
     }
 
     @Override
     public void awaitAofCatchUp() {
-        while (data.journal().file().isLaggingTooFar() && !isCancelled && !isDiskFull()) {
-            data.monotonicClock().parkNs(this, DISK_CONGESTION_POLL_NS);
+        while (localDataset.journal().file().isLaggingTooFar() && !isCancelled && !isDiskFull()) {
+            localDataset.monotonicClock().parkNs(this, DISK_CONGESTION_POLL_NS);
         }
     }
 
     @Override
     public void onLinkUp() {
-        dataLossPolicy.reset();
-        data.servingState().liftRestrictions(ServingState.STALE_REPLICA);
+        dataLossPolicy.allowReadsAgain();
+        localDataset.servingState().liftRestrictions(ServingState.STALE_REPLICA);
     }
 
     @Override
@@ -228,6 +242,6 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
             applier.sendInvalidations();
             applier.close();
         }
-        buffer.close();
+        incomingFramesBuffer.close();
     }
 }
