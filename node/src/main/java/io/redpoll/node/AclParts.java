@@ -11,23 +11,23 @@ import org.jspecify.annotations.Nullable;
 /// The parts that apply changes of users: to this node's clients, to other nodes that call it, and in the cluster.
 final class AclParts {
     final PeerRights peerRights;
-    final UserChanges userChanges;
-    private final UserAccounts accounts;
-    private final @Nullable ClusterParts cluster;
+    final UserChanges userChangeProposer;
+    private final UserAccounts userAccounts;
+    private final @Nullable ClusterParts clusterParts;
 
-    /// @param cluster null if cluster mode is off
-    AclParts(Core core, PeerParts peers, ClientParts clients, @Nullable ClusterParts cluster) {
-        this.cluster = cluster;
-        accounts = clients.accounts;
+    /// @param clusterParts null if cluster mode is off
+    AclParts(Core core, PeerParts peerParts, ClientParts clientParts, @Nullable ClusterParts clusterParts) {
+        this.clusterParts = clusterParts;
+        userAccounts = clientParts.userAccounts;
         peerRights = new PeerRights(
-                cluster == null ? PeerRights.ServerKind.NODE : PeerRights.ServerKind.CLUSTER_NODE,
-                accounts.users(),
-                core.commands());
-        accounts.users().setChangeListener(peers.server::endCallsWithRevokedRights);
-        userChanges = accounts.newUserChanges(
-                clients.sessions,
-                clients.channels,
-                cluster == null ? UserChanges.Cluster.NONE : cluster.userChangePublisher(peerRights));
+                clusterParts == null ? PeerRights.ServerKind.NODE : PeerRights.ServerKind.CLUSTER_NODE,
+                userAccounts.users(),
+                core.commandTable());
+        userAccounts.users().setChangeListener(peerParts.grpcServer::endCallsWithRevokedRights);
+        userChangeProposer = userAccounts.newUserChanges(
+                clientParts.sessions,
+                clientParts.pubSubChannels,
+                clusterParts == null ? UserChanges.Cluster.NONE : clusterParts.createUserChangeCluster(peerRights));
     }
 
     /// Loads the configured users, whose rules name commands. In a cluster, also follows the users in the cluster
@@ -35,13 +35,13 @@ final class AclParts {
     ///
     /// @throws IOException if the users are invalid
     void loadUsers(CommandTable commands, Path stateDirectory) throws IOException {
-        accounts.load(commands);
-        if (cluster != null) {
-            var control = cluster.controlLink();
-            accounts.joinCluster(userChanges, control.savedMap().getUsers(), stateDirectory, commands);
-            control.setUsersValidator(next -> userChanges.canLoad(next, commands));
-            control.addMapListener(
-                    map -> userChanges.applyClusterUsers(map.clusterMap().getUsers(), commands));
+        userAccounts.loadUsers(commands);
+        if (clusterParts != null) {
+            var controlLink = clusterParts.controlLink();
+            userAccounts.joinCluster(userChangeProposer, controlLink.savedMap().getUsers(), stateDirectory, commands);
+            controlLink.setUsersValidator(next -> userChangeProposer.canLoad(next, commands));
+            controlLink.addMapListener(
+                    map -> userChangeProposer.applyClusterUsers(map.clusterMap().getUsers(), commands));
         }
     }
 }

@@ -10,16 +10,16 @@ import java.io.IOException;
 
 /// The parts that keep track of clients: their users, limits, sessions and subscriptions.
 final class ClientParts {
-    final UserAccounts accounts;
-    final ConfiguredLimits limits;
+    final UserAccounts userAccounts;
+    final ConfiguredLimits clientLimits;
     final Sessions sessions;
-    final Channels channels;
+    final Channels pubSubChannels;
 
     /// @throws IOException if the audit log cannot be opened
-    ClientParts(Config config, StorageParts storage, Clock clock) throws IOException {
-        accounts = new UserAccounts(config, storage.dataDirectory, clock);
-        limits = new ConfiguredLimits(config, storage.keyspaceConfig, accounts.users());
-        sessions = new Sessions(limits);
-        channels = new Channels(limits::subscriberOutputBytesMax);
+    ClientParts(Config config, StorageParts storageParts, Clock clock) throws IOException {
+        userAccounts = new UserAccounts(config, storageParts.dataDirectory, clock);
+        clientLimits = new ConfiguredLimits(config, storageParts.keyspaceConfig, userAccounts.users());
+        sessions = new Sessions(clientLimits);
+        pubSubChannels = new Channels(clientLimits::subscriberOutputBytesMax);
     }
 }

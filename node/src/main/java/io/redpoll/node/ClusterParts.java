@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// The parts that a node has only in cluster mode: the link to the sentinels, the bus, and the slots' owners and
 /// migrations.
 final class ClusterParts implements AutoCloseable {
-    private final ServingState state;
+    private final ServingState servingState;
     private final Config config;
     private final Keyspace keyspace;
     private final Counters counters;
@@ -60,7 +60,7 @@ final class ClusterParts implements AutoCloseable {
     private final SlotReceiver slotReceiver;
     private final SlotMigrations slotMigrations;
     private final SlotImports slotImports;
-    private final Bus bus;
+    private final Bus pubSubBus;
 
     /// Separate from the timer's thread, because a change of role that follows from a new map may wait for the disk.
     private final ScheduledExecutorService mapChangeExecutor = Executors.newSingleThreadScheduledExecutor(
@@ -69,66 +69,75 @@ final class ClusterParts implements AutoCloseable {
     ClusterParts(
             Core core,
             PeerParts peerParts,
-            Path directory,
+            Path stateDirectory,
             KeyWaits keyWaits,
-            DispatchParts dispatch,
-            ReplicationParts replication) {
-        state = core.state();
+            DispatchParts dispatchParts,
+            ReplicationParts replicationParts) {
+        servingState = core.servingState();
         config = core.config();
         keyspace = core.keyspace();
         counters = core.counters();
         var journal = core.journal();
         var clock = core.clock();
-        var peers = peerParts.channels;
-        var member = replication.shardMember;
+        var peerChannels = peerParts.grpcChannels;
+        var shardMember = replicationParts.shardMember;
         controlLink = new ControlLink(
-                state,
-                replication.ownNodeEntry,
+                servingState,
+                replicationParts.ownNodeEntry,
                 ClusterConfig.of(config).sentinelAddresses(),
-                peers,
-                directory,
+                peerChannels,
+                stateDirectory,
                 mapChangeExecutor);
-        var sentinels = new SentinelHosting(
+        var sentinelHosting = new SentinelHosting(
                 controlLink,
-                directory,
-                peerParts.server,
-                peers,
-                peerParts.tls,
+                stateDirectory,
+                peerParts.grpcServer,
+                peerChannels,
+                peerParts.tlsContext,
                 MonotonicClock.SYSTEM,
                 mapChangeExecutor);
-        keyspace.exemptSlotsFromRemoval(slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
-        staleKeyCleaner = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
+        keyspace.exemptSlotsFromRemoval(slot -> servingState.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
+        staleKeyCleaner = new StaleKeyCleaner(servingState, keyspace, dispatchParts.internalClients);
         slotReceiver = new SlotReceiver(
-                state,
+                servingState,
                 keyspace,
                 journal,
-                dispatch.internalClients,
-                dispatch.flushCount::get,
+                dispatchParts.internalClients,
+                dispatchParts.databaseFlushCount::get,
                 staleKeyCleaner,
                 controlLink::applyMapAndWait,
-                member::isCrashSafe);
-        returningSlotGuard = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteStaleCopies);
-        var ownShard =
-                new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.keyCount(0) > 0);
-        meetService = new ClusterMeetService(state, controlLink, sentinels, peers, returningSlotGuard, ownShard);
-        failoverReadiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
+                shardMember::isCrashSafe);
+        returningSlotGuard =
+                new ReturningSlotGuard(servingState, peerChannels, keyspace, slotReceiver::deleteStaleCopies);
+        var ownShard = new ClusterMeetService.OwnShard(
+                shardMember::shardId, shardMember::isMaster, () -> keyspace.keyCount(0) > 0);
+        meetService = new ClusterMeetService(
+                servingState, controlLink, sentinelHosting, peerChannels, returningSlotGuard, ownShard);
+        failoverReadiness =
+                new FailoverReadiness(servingState, peerChannels, shardMember::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
-                state, controlLink, peers, returningSlotGuard, keyspace, dispatch.keysInTransit::hasKeyInSlot, clock);
+                servingState,
+                controlLink,
+                peerChannels,
+                returningSlotGuard,
+                keyspace,
+                dispatchParts.keysInTransit::hasKeyInSlot,
+                clock);
         slotMigrations = new SlotMigrations(
-                state,
+                servingState,
                 keyspace,
                 journal,
-                core.commands(),
-                dispatch.pauses,
-                dispatch.longCommands,
-                dispatch.internalClients,
+                core.commandTable(),
+                dispatchParts.clientPauses,
+                dispatchParts.longRunningCommands,
+                dispatchParts.internalClients,
                 controlLink,
-                peers,
+                peerChannels,
                 clock,
                 () -> ClusterConfig.slotMigrationPauseMsMax(config));
-        slotImports = new SlotImports(state, peers, clock);
+        slotImports = new SlotImports(servingState, peerChannels, clock);
         controlLink.addMapListener(slotImports::onMapChanged);
-        bus = new Bus(state::slotMap, peers);
+        pubSubBus = new Bus(servingState::slotMap, peerChannels);
         config.subscribe(
                 ExternalAccessConfig::of,
                 next -> controlLink.updateAnnouncement(self -> NodeAnnouncement.withClientAddress(self, next)));
@@ -144,8 +153,8 @@ final class ClusterParts implements AutoCloseable {
                 now -> ClusterConfig.of(now).announceHostname(),
                 next -> controlLink.updateAnnouncement(
                         self -> self.toBuilder().setHostname(next).build()));
-        state.setClusterDownConfig(config.subscribe(ClusterDownConfig::of, next -> {
-            state.setClusterDownConfig(next);
+        servingState.setClusterDownConfig(config.subscribe(ClusterDownConfig::of, next -> {
+            servingState.setClusterDownConfig(next);
             keyWaits.redirectWaitsOnMovedSlots();
         }));
         counters.setSlotCounting(
@@ -154,22 +163,22 @@ final class ClusterParts implements AutoCloseable {
     }
 
     /// Passes each new cluster map to the parts that depend on the role or on the slots.
-    void subscribeToMapChanges(ShardMember member, KeyWaits keyWaits, Channels channels) {
-        controlLink.addMapListener(member::onSlotMapChanged);
+    void subscribeToMapChanges(ShardMember shardMember, KeyWaits keyWaits, Channels pubSubChannels) {
+        controlLink.addMapListener(shardMember::onSlotMapChanged);
         controlLink.addMapListener(map -> keyWaits.redirectWaitsOnMovedSlots());
-        controlLink.addMapListener(map -> channels.endSubscriptionsOfLostSlots(
+        controlLink.addMapListener(map -> pubSubChannels.endSubscriptionsOfLostSlots(
                 slot -> map.belongsToOwnShard(slot) || map.stateOf(slot).isImporting()));
-        controlLink.addMapListener(map -> bus.onMapChanged());
+        controlLink.addMapListener(map -> pubSubBus.onMapChanged());
     }
 
     /// The services that other nodes call only in cluster mode.
-    List<BindableService> createPeerServices(Channels channels) {
+    List<BindableService> createPeerServices(Channels pubSubChannels) {
         return List.of(
-                new BusService(channels),
+                new BusService(pubSubChannels),
                 slotReceiver,
                 meetService,
                 new SlotBalanceService(
-                        state,
+                        servingState,
                         keyspace,
                         counters,
                         slotMigrations,
@@ -196,8 +205,8 @@ final class ClusterParts implements AutoCloseable {
         return slotMigrations;
     }
 
-    Bus bus() {
-        return bus;
+    Bus pubSubBus() {
+        return pubSubBus;
     }
 
     /// Deletes the old copies of keys in slots that have moved to other shards.
@@ -213,18 +222,18 @@ final class ClusterParts implements AutoCloseable {
     List<Family> createCommandFamilies() {
         return List.of(
                 new SlotCommands(
-                        state,
+                        servingState,
                         slotOwnership,
                         keyspace,
                         counters,
                         () -> RebalanceConfig.of(config).isSlotStatsEnabled()),
-                new SlotMigrationCommands(state, slotMigrations),
-                new SlotImportCommands(state, slotImports, slotMigrations),
-                new TopologyCommands(state, controlLink, meetService, returningSlotGuard, failoverReadiness));
+                new SlotMigrationCommands(servingState, slotMigrations),
+                new SlotImportCommands(servingState, slotImports, slotMigrations),
+                new TopologyCommands(servingState, controlLink, meetService, returningSlotGuard, failoverReadiness));
     }
 
     /// Sends changes of users to the other nodes.
-    UserChanges.Cluster userChangePublisher(PeerRights rights) {
+    UserChanges.Cluster createUserChangeCluster(PeerRights rights) {
         return new UserChanges.Cluster() {
             @Override
             public boolean isMember() {
@@ -237,8 +246,8 @@ final class ClusterParts implements AutoCloseable {
             }
 
             @Override
-            public boolean wouldNodesStillAuthenticate(List<String> lines) {
-                return rights.wouldNodesStillAuthenticate(lines, ClusterConfig.peerLogin(config));
+            public boolean wouldNodesStillAuthenticate(List<String> aclUserLines) {
+                return rights.wouldNodesStillAuthenticate(aclUserLines, ClusterConfig.peerLogin(config));
             }
         };
     }
@@ -249,7 +258,7 @@ final class ClusterParts implements AutoCloseable {
         meetService.close();
         slotImports.close();
         controlLink.close();
-        bus.close();
+        pubSubBus.close();
     }
 
     void stopMapChangeExecutor() {

@@ -12,15 +12,15 @@ import java.util.function.Supplier;
 
 /// The objects that most parts of a node need. Only the classes that construct a node use this record.
 ///
-/// @param commands not called before all parts exist, because the commands need the parts
-/// @param timer ends commands and pauses at their time limits, so its tasks must never wait for a command or the
-///     disk
+/// @param commandTable not called before all parts exist, because the commands need the parts
+/// @param timerExecutor ends commands and pauses at their time limits, so its tasks must never wait for a command or
+///     the disk
 record Core(
         Config config,
-        ServingState state,
+        ServingState servingState,
         Keyspace keyspace,
         Journal journal,
         Clock clock,
         Counters counters,
-        Supplier<CommandTable> commands,
-        ScheduledExecutorService timer) {}
+        Supplier<CommandTable> commandTable,
+        ScheduledExecutorService timerExecutor) {}

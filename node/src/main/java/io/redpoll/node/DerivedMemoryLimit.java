@@ -11,26 +11,27 @@ import java.util.function.LongSupplier;
 /// stop would raise their own limit. Used by one thread at a time.
 final class DerivedMemoryLimit implements LongSupplier {
     private final long maxmemoryBytes;
-    private final LongSupplier dataBytes;
+    private final LongSupplier currentDataBytes;
     private final BooleanSupplier isLoadingOrReplica;
-    private long acceptedDataBytes;
+    private long dataBytesAlwaysAllowed;
 
     /// Whether all data was accepted at the last call. It may have grown after that call.
     private boolean wasLoadingOrReplica = true;
 
     /// @param isLoadingOrReplica whether the node loads its files, or is a replica
-    DerivedMemoryLimit(long maxmemoryBytes, LongSupplier dataBytes, BooleanSupplier isLoadingOrReplica) {
+    DerivedMemoryLimit(long maxmemoryBytes, LongSupplier currentDataBytes, BooleanSupplier isLoadingOrReplica) {
         this.maxmemoryBytes = maxmemoryBytes;
-        this.dataBytes = dataBytes;
+        this.currentDataBytes = currentDataBytes;
         this.isLoadingOrReplica = isLoadingOrReplica;
     }
 
     @Override
     public long getAsLong() {
-        boolean isAccepting = isLoadingOrReplica.getAsBoolean();
-        long bytes = dataBytes.getAsLong();
-        acceptedDataBytes = isAccepting || wasLoadingOrReplica ? bytes : Math.min(acceptedDataBytes, bytes);
-        wasLoadingOrReplica = isAccepting;
-        return ProcessMemoryLimit.ofProcess().effectiveLimitBytes(maxmemoryBytes, acceptedDataBytes);
+        boolean acceptsAllData = isLoadingOrReplica.getAsBoolean();
+        long bytes = currentDataBytes.getAsLong();
+        dataBytesAlwaysAllowed =
+                acceptsAllData || wasLoadingOrReplica ? bytes : Math.min(dataBytesAlwaysAllowed, bytes);
+        wasLoadingOrReplica = acceptsAllData;
+        return ProcessMemoryLimit.ofProcess().effectiveLimitBytes(maxmemoryBytes, dataBytesAlwaysAllowed);
     }
 }

@@ -30,29 +30,29 @@ import java.util.function.Supplier;
 /// Only the classes that construct a node use this one. All others get the single parts that they need.
 final class DispatchParts implements AutoCloseable {
     final KeysInTransit keysInTransit = new KeysInTransit();
-    final AtomicLong flushCount = new AtomicLong();
-    final AtomicBoolean scriptsMayDebug = new AtomicBoolean();
+    final AtomicLong databaseFlushCount = new AtomicLong();
+    final AtomicBoolean scriptsMayRunDebugCommand = new AtomicBoolean();
     final CommandLogs commandLogs;
-    final Monitors monitors;
-    final Pauses pauses;
-    final LongCommands longCommands;
+    final Monitors monitorClients;
+    final Pauses clientPauses;
+    final LongCommands longRunningCommands;
     final Evictions evictions;
     final Dispatchers dispatchers;
     final InternalClients internalClients;
-    final Appliers appliers;
+    final Appliers commandAppliers;
 
-    DispatchParts(Core core, ClientParts clients, ObserverParts observers) {
+    DispatchParts(Core core, ClientParts clientParts, ObserverParts observerParts) {
         this(
-                core.commands(),
-                core.state(),
+                core.commandTable(),
+                core.servingState(),
                 core.keyspace(),
                 core.journal(),
                 core.clock(),
                 core.counters(),
-                observers.keyWaits,
-                observers.keyspaceObservers,
-                clients.accounts.auditLog(),
-                clients.limits::subscriberOutputBytesMax);
+                observerParts.blockedClientWaits,
+                observerParts.keyspaceObservers,
+                clientParts.userAccounts.auditLog(),
+                clientParts.clientLimits::subscriberOutputBytesMax);
     }
 
     /// @param commands not called before the first command runs, because some commands need these parts
@@ -66,13 +66,13 @@ final class DispatchParts implements AutoCloseable {
             Counters counters,
             KeyWaits keyWaits,
             KeyspaceObservers observers,
-            AuditLog audit,
+            AuditLog auditLog,
             LongSupplier monitorOutputBytesMax) {
-        pauses = new Pauses(state, keyspace.locks(), keyWaits::redirectOrRetryAll);
-        longCommands = new LongCommands(state, pauses);
-        keyspace.setLongLockHoldListener(() -> longCommands.registerRunningCommand(false)::end);
-        commandLogs = new CommandLogs(clock, audit);
-        monitors = new Monitors(clock, monitorOutputBytesMax);
+        clientPauses = new Pauses(state, keyspace.locks(), keyWaits::redirectOrRetryAll);
+        longRunningCommands = new LongCommands(state, clientPauses);
+        keyspace.setLongLockHoldListener(() -> longRunningCommands.registerRunningCommand(false)::end);
+        commandLogs = new CommandLogs(clock, auditLog);
+        monitorClients = new Monitors(clock, monitorOutputBytesMax);
         evictions = new Evictions(state, keyspace, commandLogs.latencyEvents);
         dispatchers = new Dispatchers(new DispatcherDependencies(
                 commands,
@@ -84,20 +84,20 @@ final class DispatchParts implements AutoCloseable {
                 observers,
                 keyWaits,
                 keysInTransit,
-                pauses,
-                longCommands,
+                clientPauses,
+                longRunningCommands,
                 evictions,
                 commandLogs,
-                monitors,
-                flushCount,
-                scriptsMayDebug));
+                monitorClients,
+                databaseFlushCount,
+                scriptsMayRunDebugCommand));
         internalClients = new InternalClients(dispatchers, keyspace);
-        appliers = new Appliers(commands, keyspace, clock, observers, keyWaits, longCommands);
-        var disk = new DiskBackPressure(journal, state, pauses);
+        commandAppliers = new Appliers(commands, keyspace, clock, observers, keyWaits, longRunningCommands);
+        var diskBackPressure = new DiskBackPressure(journal, state, clientPauses);
         // A virtual thread could wait for a carrier while the journal fills the memory.
         journal.file()
-                .setLagStateListener(
-                        () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::onCongestionChanged));
+                .setLagStateListener(() ->
+                        Thread.ofPlatform().name("slow disk").daemon().start(diskBackPressure::onCongestionChanged));
     }
 
     /// Stops the worker threads, once the slow commands in progress have ended.

@@ -28,21 +28,21 @@ import java.util.logging.Logger;
 final class GracefulShutdown implements Shutdown {
     private static final Logger LOG = Logger.getLogger(GracefulShutdown.class.getName());
 
-    private static final long PAUSE_END_WAIT_SECONDS = 1;
+    private static final long HAND_OVER_END_WAIT_SECONDS = 1;
 
     /// Docker kills a process after 10 s.
     private static final long CLOSE_TIMEOUT_SECONDS = 7;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final ShutdownRewrite initialAofRewrite;
-    private final ShutdownFailover failover;
-    private final Pauses pauses;
+    private final ShutdownFailover shutdownFailover;
+    private final Pauses clientPauses;
     private final ShutdownCatchUp replicaCatchUp;
-    private final Saver saver;
-    private final SlotLocks locks;
+    private final Saver rdbSaver;
+    private final SlotLocks slotLocks;
     private final Node node;
 
-    private volatile Runnable exitListener = () -> {};
+    private volatile Runnable committedToExitListener = () -> {};
 
     /// Whether any request for the shutdown in progress had NOSAVE or FORCE.
     private volatile boolean mayGiveUpSaving;
@@ -57,37 +57,37 @@ final class GracefulShutdown implements Shutdown {
     private final List<Runnable> failureCallbacks = new ArrayList<>();
 
     GracefulShutdown(
-            ServingState state,
+            ServingState servingState,
             ShutdownRewrite initialAofRewrite,
-            ShutdownFailover failover,
-            Pauses pauses,
+            ShutdownFailover shutdownFailover,
+            Pauses clientPauses,
             ShutdownCatchUp replicaCatchUp,
-            Saver saver,
-            SlotLocks locks,
+            Saver rdbSaver,
+            SlotLocks slotLocks,
             Node node) {
-        this.state = state;
+        this.servingState = servingState;
         this.initialAofRewrite = initialAofRewrite;
-        this.failover = failover;
-        this.pauses = pauses;
+        this.shutdownFailover = shutdownFailover;
+        this.clientPauses = clientPauses;
         this.replicaCatchUp = replicaCatchUp;
-        this.saver = saver;
-        this.locks = locks;
+        this.rdbSaver = rdbSaver;
+        this.slotLocks = slotLocks;
         this.node = node;
     }
 
     @Override
     public void begin(Saving saving, boolean now, boolean force, Runnable refused) {
         LOG.log(Level.INFO, "User requested shutdown...");
-        start(saving, now, force, refused);
+        startShutdownThread(saving, now, force, refused);
     }
 
     /// Begins the shutdown that a signal asks for.
     ///
-    /// @param name the name of the signal, such as `SIGTERM`
-    void onSignal(String name, ShutdownFlags flags) {
-        LOG.log(Level.INFO, "Received {0} scheduling shutdown...", name);
+    /// @param signalName the name of the signal, such as `SIGTERM`
+    void onSignal(String signalName, ShutdownFlags flags) {
+        LOG.log(Level.INFO, "Received {0} scheduling shutdown...", signalName);
         var saving = flags.forcesSave() ? Saving.YES : flags.skipsSave() ? Saving.NO : Saving.AS_CONFIGURED;
-        start(
+        startShutdownThread(
                 saving,
                 flags.skipsReplicaWait(),
                 flags.ignoresErrors(),
@@ -96,15 +96,16 @@ final class GracefulShutdown implements Shutdown {
     }
 
     /// Sets the listener that is called once nothing can stop the shutdown any more.
-    void onCommittedToExit(Runnable listener) {
-        exitListener = listener;
+    void setCommittedToExitListener(Runnable listener) {
+        committedToExitListener = listener;
     }
 
     synchronized boolean isInProgress() {
         return !failureCallbacks.isEmpty();
     }
 
-    private synchronized void start(Saving saving, boolean now, boolean force, Runnable onFailure) {
+    private synchronized void startShutdownThread(
+            Saving saving, boolean skipsReplicaWait, boolean force, Runnable onFailure) {
         failureCallbacks.add(onFailure);
         mayGiveUpSaving |= force || saving == Saving.NO;
         isNoSaveRequested |= saving == Saving.NO;
@@ -114,39 +115,42 @@ final class GracefulShutdown implements Shutdown {
         if (failureCallbacks.size() == 1) {
             // Signal handlers run on daemon threads, and a new thread inherits that. The process would then end with
             // its event loops, maybe before the append-only file is complete.
-            Thread.ofPlatform().name("shutdown").daemon(false).start(() -> run(saving, now, force));
+            Thread.ofPlatform()
+                    .name("shutdown")
+                    .daemon(false)
+                    .start(() -> runShutdown(saving, skipsReplicaWait, force));
         }
     }
 
-    private void run(Saving saving, boolean now, boolean force) {
-        if (state.hasRestriction(ServingState.LOADING)) {
-            exitListener.run();
-            exit(); // data that is only partly loaded must not replace the file
+    private void runShutdown(Saving saving, boolean skipsReplicaWait, boolean force) {
+        if (servingState.hasRestriction(ServingState.LOADING)) {
+            committedToExitListener.run();
+            exitProcess(); // data that is only partly loaded must not replace the file
             return;
         }
         if (!awaitPreparation(CompletableFuture.supplyAsync(
-                () -> prepareToExit(saving, now, force), newThreadExecutor("preparing")))) {
+                () -> prepareToExit(saving, skipsReplicaWait, force), newThreadExecutor("preparing")))) {
             failShutdown();
             return;
         }
-        exitListener.run();
+        committedToExitListener.run();
         closeNode();
-        exit();
+        exitProcess();
     }
 
     /// Returns whether the process may end.
-    private boolean prepareToExit(Saving saving, boolean now, boolean force) {
-        if (!awaitInitialAofRewrite(force) || !failOverOrAwaitReplicas(now)) {
+    private boolean prepareToExit(Saving saving, boolean skipsReplicaWait, boolean force) {
+        if (!awaitInitialAofRewrite(force) || !failOverOrAwaitReplicas(skipsReplicaWait)) {
             return false;
         }
-        if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesAutomatically())) {
+        if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && rdbSaver.savesAutomatically())) {
             replicaCatchUp.pauseWrites().join(); // a write after the snapshot would be lost
             if (hasGivenUpSaving) {
                 return true; // the node is closing, and has stopped a script half-way
             }
             LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
             isSaving = true;
-            boolean isSaved = saver.saveBeforeShutdown();
+            boolean isSaved = rdbSaver.saveBeforeShutdown();
             isSaving = false;
             if (!isSaved && !force && !hasGivenUpSaving) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
@@ -159,17 +163,20 @@ final class GracefulShutdown implements Shutdown {
 
     /// Waits for [#prepareToExit]. Any of its steps may need the lock of a command that never ends, and the disk
     /// may stall. The result is then true if the operator accepts a shutdown without a snapshot.
-    private boolean awaitPreparation(CompletableFuture<Boolean> prepared) {
-        var unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
-        while (!prepared.thenApply(_ -> true)
+    private boolean awaitPreparation(CompletableFuture<Boolean> preparation) {
+        var lockHoldersFinished =
+                CompletableFuture.runAsync(slotLocks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
+        while (!preparation
+                .thenApply(_ -> true)
                 .completeOnTimeout(false, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join()) {
             if (isSaving && isNoSaveRequested) {
                 LOG.log(Level.WARNING, "Exiting without the final snapshot, which is not complete yet");
                 hasGivenUpSaving = true;
                 return true;
-            } else if (unlocked.isDone()) {
-                unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
+            } else if (lockHoldersFinished.isDone()) {
+                lockHoldersFinished =
+                        CompletableFuture.runAsync(slotLocks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
             } else if (mayGiveUpSaving) {
                 LOG.log(Level.WARNING, "A command does not end. Exiting without the final snapshot");
                 hasGivenUpSaving = true;
@@ -178,19 +185,19 @@ final class GracefulShutdown implements Shutdown {
                 LOG.log(Level.WARNING, "The shutdown waits for a command. SHUTDOWN NOSAVE exits without a snapshot");
             }
         }
-        return prepared.join();
+        return preparation.join();
     }
 
-    private static Executor newThreadExecutor(String name) {
-        return Thread.ofPlatform().name(name).daemon()::start;
+    private static Executor newThreadExecutor(String threadName) {
+        return Thread.ofPlatform().name(threadName).daemon()::start;
     }
 
     /// Most commands cannot be stopped, and some take hours. The threads that wait for their locks would not end
     /// either.
     private void closeNode() {
-        var closed = CompletableFuture.runAsync(node::close, newThreadExecutor("closing"));
+        var nodeClosed = CompletableFuture.runAsync(node::close, newThreadExecutor("closing"));
         try {
-            closed.get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            nodeClosed.get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException e) {
             LOG.log(
                     Level.WARNING,
@@ -200,7 +207,7 @@ final class GracefulShutdown implements Shutdown {
         }
     }
 
-    private static void exit() {
+    private static void exitProcess() {
         LOG.log(Level.INFO, "Redpoll is now ready to exit, bye bye...");
         System.exit(0);
     }
@@ -213,13 +220,13 @@ final class GracefulShutdown implements Shutdown {
     }
 
     @Override
-    public boolean abort() {
-        return initialAofRewrite.abortWait() || failover.abort() || replicaCatchUp.abort();
+    public boolean tryAbort() {
+        return initialAofRewrite.abortWait() || shutdownFailover.abort() || replicaCatchUp.abort();
     }
 
     private boolean awaitInitialAofRewrite(boolean force) {
         try {
-            return initialAofRewrite.awaitCompleteFile(force);
+            return initialAofRewrite.awaitAofWithWholeDataset(force);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return true;
@@ -228,18 +235,18 @@ final class GracefulShutdown implements Shutdown {
 
     /// Hands over to a replica, or else waits until the replicas have the last writes.
     ///
-    /// @param now true to skip waiting for replicas
+    /// @param skipsReplicaWait true to skip waiting for replicas
     /// @return false if the shutdown was aborted
-    private boolean failOverOrAwaitReplicas(boolean now) {
+    private boolean failOverOrAwaitReplicas(boolean skipsReplicaWait) {
         try {
-            return switch (failover.run(now)) {
+            return switch (shutdownFailover.run(skipsReplicaWait)) {
                 case DONE -> {
                     // Clients whose commands were held back get their replies before their connections end.
-                    pauses.awaitHandOverEnd(PAUSE_END_WAIT_SECONDS, TimeUnit.SECONDS);
+                    clientPauses.awaitHandOverEnd(HAND_OVER_END_WAIT_SECONDS, TimeUnit.SECONDS);
                     node.drainEventLoops();
                     yield true;
                 }
-                case NOT_DONE -> now || replicaCatchUp.awaitReplicas();
+                case NOT_DONE -> skipsReplicaWait || replicaCatchUp.awaitReplicas();
                 case ABORTED -> false;
             };
         } catch (InterruptedException e) {

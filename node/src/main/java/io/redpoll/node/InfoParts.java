@@ -35,67 +35,70 @@ final class InfoParts {
     final Info infoSections;
 
     /// @param cluster null if cluster mode is off
-    /// @param server not called before the first command runs, because the server is created last
+    /// @param respServer not called before the first command runs, because the server is created last
     InfoParts(
             Core core,
-            PeerParts peers,
-            StorageParts storage,
-            ClientParts clients,
-            ObserverParts observers,
+            PeerParts peerParts,
+            StorageParts storageParts,
+            ClientParts clientParts,
+            ObserverParts observerParts,
             ScriptingParts scripting,
             PersistenceParts persistence,
             MaintenanceParts maintenance,
-            ShardMember member,
+            ShardMember shardMember,
             @Nullable ClusterParts cluster,
-            Supplier<RespServer> server) {
+            Supplier<RespServer> respServer) {
         var config = core.config();
         helloInfo = new NodeHelloInfo(
                 ServerConfig.dialect(config),
-                core.state(),
-                member::isReportedAsMaster,
+                core.servingState(),
+                shardMember::isReportedAsMaster,
                 () -> ClusterConfig.availabilityZone(config));
-        memoryFacts = new MemoryFacts(core.keyspace(), clients.sessions, core.journal());
+        memoryFacts = new MemoryFacts(core.keyspace(), clientParts.sessions, core.journal());
         statsSection = new StatsSection(
                 core.counters(),
-                clients.sessions,
-                clients.accounts.aclLog(),
-                clients.channels,
-                observers.tracking,
+                clientParts.sessions,
+                clientParts.userAccounts.aclLog(),
+                clientParts.pubSubChannels,
+                observerParts.clientCacheTracking,
                 () -> new StatsSection.Synchronizations(
-                        member.replicas().fullSyncCount(),
-                        member.replicas().partialSyncCount(),
-                        member.replicas().refusedPartialSyncCount()),
+                        shardMember.replicas().fullSyncCount(),
+                        shardMember.replicas().partialSyncCount(),
+                        shardMember.replicas().refusedPartialSyncCount()),
                 maintenance.defragmenter::statistics);
         infoSections = new Info(List.<InfoSection>of(
                 new ServerSection(
                         core.clock(),
                         helloInfo,
-                        () -> server.get().port(),
-                        () -> server.get().listenerInfoLines(),
+                        () -> respServer.get().port(),
+                        () -> respServer.get().listenerInfoLines(),
                         ProcessConfig.of(config).supervisionMode(),
                         config.configFile()),
                 new ClientsSection(
-                        clients.sessions, clients.limits, observers.keyWaits, observers.keyspaceObservers.watches()),
+                        clientParts.sessions,
+                        clientParts.clientLimits,
+                        observerParts.blockedClientWaits,
+                        observerParts.keyspaceObservers.watches()),
                 new MemorySection(
                         memoryFacts,
-                        storage.keyspaceConfig,
-                        scripting.cache(),
-                        scripting.functions(),
+                        storageParts.keyspaceConfig,
+                        scripting.scriptCache(),
+                        scripting.functionRegistry(),
                         core.keyspace(),
                         maintenance.defragmenter),
                 persistence.createInfoSection(),
                 statsSection,
-                member.infoSection(() -> JournalDirectives.of(config)),
-                new TlsSection(peers.tls, core.clock()),
+                shardMember.infoSection(() -> JournalDirectives.of(config)),
+                new TlsSection(peerParts.tlsContext, core.clock()),
                 new CpuSection(),
                 new ModulesSection(),
-                new CommandStatsSection(core.commands(), core.counters()),
+                new CommandStatsSection(core.commandTable(), core.counters()),
                 new ErrorsSection(core.counters()),
-                new LatencyStatsSection(core.commands(), core.counters(), () -> MonitoringConfig.of(config)),
+                new LatencyStatsSection(core.commandTable(), core.counters(), () -> MonitoringConfig.of(config)),
                 new ClusterSection(
-                        core.state(),
-                        () -> cluster == null ? 0 : cluster.bus().connectedNodeCount(),
-                        () -> cluster == null ? 0 : cluster.bus().droppedMessageCount()),
+                        core.servingState(),
+                        () -> cluster == null ? 0 : cluster.pubSubBus().connectedNodeCount(),
+                        () -> cluster == null ? 0 : cluster.pubSubBus().droppedMessageCount()),
                 new KeyspaceSection(core.keyspace())));
     }
 }

@@ -43,7 +43,7 @@ public final class Main {
             "Usage: redpoll-node [/path/to/redis.conf] [-] [--directive value …]\nThe hyphen reads directives from stdin.";
 
     /// Options that make the program print a text and exit if they are its first argument, each with its text.
-    private static final Map<String, String> TEXT_BY_INFO_OPTION =
+    private static final Map<String, String> HELP_OR_VERSION_TEXT_BY_OPTION =
             Map.of("-v", Version.VERSION_LINE, "--version", Version.VERSION_LINE, "-h", USAGE, "--help", USAGE);
 
     private Main() {}
@@ -55,13 +55,14 @@ public final class Main {
         DnsCacheSettings.disableNegativeCache();
         Cores.limitThreadPools();
         try {
-            var words = List.of(arguments);
-            if (!words.isEmpty() && TEXT_BY_INFO_OPTION.containsKey(words.getFirst())) {
-                System.out.println(TEXT_BY_INFO_OPTION.get(words.getFirst()));
+            var argumentList = List.of(arguments);
+            if (!argumentList.isEmpty() && HELP_OR_VERSION_TEXT_BY_OPTION.containsKey(argumentList.getFirst())) {
+                System.out.println(HELP_OR_VERSION_TEXT_BY_OPTION.get(argumentList.getFirst()));
                 return;
             }
-            var input = ConfigLines.readsStdin(words) ? System.in.readAllBytes() : new byte[0];
-            var config = NodeDirectives.read(words, new String(input, StandardCharsets.UTF_8), System.getenv());
+            var configFromStdin = ConfigLines.readsStdin(argumentList) ? System.in.readAllBytes() : new byte[0];
+            var config = NodeDirectives.read(
+                    argumentList, new String(configFromStdin, StandardCharsets.UTF_8), System.getenv());
             var systemd = ServiceManager.of(ProcessConfig.of(config).supervisionMode());
             if (!ProcessConfig.of(config).isDaemon() || systemd.isNotifyingSystemd()) {
                 runNode(config, systemd);
@@ -69,7 +70,7 @@ public final class Main {
                 runNode(config, systemd);
                 Daemon.reportReady();
             } else {
-                System.exit(Daemon.startInBackground(input));
+                System.exit(Daemon.startInBackground(configFromStdin));
             }
         } catch (ConfigFileException e) {
             exitWithError(e.fullReport());
@@ -88,23 +89,26 @@ public final class Main {
     }
 
     private static void runNode(Config config, ServiceManager systemd) throws IOException {
-        var settings = ProcessConfig.of(config);
-        var role = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.ROLE_STARTING);
-        Supplier<Character> roleNow = () -> role.get().get();
+        var processConfig = ProcessConfig.of(config);
+        var roleLetterSource = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.ROLE_STARTING);
+        Supplier<Character> currentRoleLetter = () -> roleLetterSource.get().get();
         RedisLogFormatter.install(
-                newLogFormatter(roleNow, settings), settings.logLevel().lowestJavaLevel(), settings.logFile());
+                newLogFormatter(currentRoleLetter, processConfig),
+                processConfig.logLevel().lowestJavaLevel(),
+                processConfig.logFile());
         config.subscribe(ProcessConfig::of, next -> {
             RedisLogFormatter.setLogLevel(next.logLevel().lowestJavaLevel());
-            RedisLogFormatter.replaceFormatter(newLogFormatter(roleNow, next));
+            RedisLogFormatter.replaceFormatter(newLogFormatter(currentRoleLetter, next));
         });
         logStart(config);
-        char first = isConfiguredAsReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;
-        role.set(() -> first);
-        if (ServiceManager.isSupervisorMissing(settings.supervisionMode())) {
+        char initialRoleLetter =
+                startsAsReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;
+        roleLetterSource.set(() -> initialRoleLetter);
+        if (ServiceManager.isSupervisorMissing(processConfig.supervisionMode())) {
             LOG.log(
                     Level.WARNING,
                     "supervised {0} has no effect: systemd has not started this process",
-                    settings.supervisionMode());
+                    processConfig.supervisionMode());
         }
         for (var name : config.ignoredDirectives()) {
             LOG.log(Level.WARNING, "The directive {0} has no effect here", name);
@@ -114,34 +118,34 @@ public final class Main {
                 .ifPresent(LOG::warning);
         var slab = new Slab();
         var acceptsAllData = new AtomicReference<BooleanSupplier>(() -> true);
-        limitMemory(config, slab, () -> acceptsAllData.get().getAsBoolean());
-        long acceptedBytes = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
+        applyAndTrackMemoryLimit(config, slab, () -> acceptsAllData.get().getAsBoolean());
+        long dataBytesMax = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
         Swap.PROCESS.enable(
-                new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reservedBytes, acceptedBytes));
+                new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reservedBytes, dataBytesMax));
         var node = new Node(config, slab);
-        systemd.startReporting(node::progressText, node::isAlive);
-        node.gracefulShutdown().onCommittedToExit(systemd::reportStopping);
+        systemd.startReporting(node::startOrShutdownStatusText, node::isAlive);
+        node.gracefulShutdown().setCommittedToExitListener(systemd::reportStopping);
         handleSignals(node.gracefulShutdown(), config);
-        if (!settings.pidFile().isEmpty()) {
-            writePidFile(Path.of(settings.pidFile()));
+        if (!processConfig.pidFile().isEmpty()) {
+            writePidFile(Path.of(processConfig.pidFile()));
         }
         HeapCleaner.start();
         node.start();
-        role.set(node::roleLetter);
+        roleLetterSource.set(node::roleLetter);
         // The temporary result of a read looks like data, and must not raise its own limit.
         acceptsAllData.set(
                 () -> node.roleLetter() == RedisLogFormatter.ROLE_REPLICA && !CommandMemory.isAnyLargeResultHeld());
         systemd.reportReady("Ready to accept connections");
     }
 
-    private static void limitMemory(Config config, Slab slab, BooleanSupplier acceptsAllData) {
-        Consumer<Long> limit = maxmemoryBytes -> MemoryCeiling.PROCESS.setLimit(
+    private static void applyAndTrackMemoryLimit(Config config, Slab slab, BooleanSupplier acceptsAllData) {
+        Consumer<Long> applyMaxmemory = maxmemoryBytes -> MemoryCeiling.PROCESS.setLimit(
                 new DerivedMemoryLimit(maxmemoryBytes, slab::reservedBytes, acceptsAllData));
-        limit.accept(config.subscribe(KeyspaceDirectives::maxmemoryBytes, limit::accept));
+        applyMaxmemory.accept(config.subscribe(KeyspaceDirectives::maxmemoryBytes, applyMaxmemory::accept));
     }
 
-    private static RedisLogFormatter newLogFormatter(Supplier<Character> role, ProcessConfig settings) {
-        return new RedisLogFormatter(role, settings.logFormat(), settings.logTimestampFormat());
+    private static RedisLogFormatter newLogFormatter(Supplier<Character> roleLetter, ProcessConfig processConfig) {
+        return new RedisLogFormatter(roleLetter, processConfig.logFormat(), processConfig.logTimestampFormat());
     }
 
     private static void logStart(Config config) {
@@ -156,7 +160,7 @@ public final class Main {
                         : "Configuration loaded");
     }
 
-    private static boolean isConfiguredAsReplica(Config config) {
+    private static boolean startsAsReplica(Config config) {
         return ReplicationConfig.of(config).masterAddress().isPresent()
                 || ClusterConfig.of(config).isEnabled();
     }

@@ -7,33 +7,33 @@ import io.redpoll.platform.time.MonotonicClock;
 
 /// The parts that free memory in the background: active expiry and defragmentation.
 final class MaintenanceParts {
-    final Expirer expirer;
+    final Expirer keyExpirer;
     final Defragmenter defragmenter;
 
     /// @param releaseCachedBlocks frees the memory that the event loops keep for reuse
     MaintenanceParts(
             Core core,
-            StorageParts storage,
-            ObserverParts observers,
-            DispatchParts dispatch,
+            StorageParts storageParts,
+            ObserverParts observerParts,
+            DispatchParts dispatchParts,
             Runnable releaseCachedBlocks) {
-        expirer = new Expirer(
-                core.state(),
+        keyExpirer = new Expirer(
+                core.servingState(),
                 core.keyspace(),
                 core.journal(),
                 core.clock(),
                 core.counters(),
-                dispatch.commandLogs.latencyEvents,
-                observers.keyspaceObservers,
-                dispatch.evictions,
+                dispatchParts.commandLogs.latencyEvents,
+                observerParts.keyspaceObservers,
+                dispatchParts.evictions,
                 MonotonicClock.SYSTEM);
-        core.config().subscribe(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());
+        core.config().subscribe(KeyspaceDirectives::maxmemoryBytes, next -> keyExpirer.wake());
         defragmenter = new Defragmenter(
                 core.keyspace(),
-                storage.slab,
-                storage.keyspaceConfig,
+                storageParts.slabAllocator,
+                storageParts.keyspaceConfig,
                 releaseCachedBlocks,
-                observers.tracking::defragment);
+                observerParts.clientCacheTracking::defragment);
         core.counters().addResetListener(defragmenter::resetStatistics);
         core.counters().addResetListener(core.keyspace()::resetLazyFreedCount);
     }

@@ -22,16 +22,16 @@ final class MonitoringParts implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(MonitoringParts.class.getName());
 
     private final Config config;
-    private final ServingState state;
-    private final Info info;
+    private final ServingState servingState;
+    private final Info infoSections;
     private final NodeHealth health;
     private final NodeMetrics nodeMetrics;
     private @Nullable MonitoringPort monitoringPort;
 
-    MonitoringParts(Core core, Info info, NodeHealth health, NodeMetrics nodeMetrics) {
+    MonitoringParts(Core core, Info infoSections, NodeHealth health, NodeMetrics nodeMetrics) {
         config = core.config();
-        state = core.state();
-        this.info = info;
+        servingState = core.servingState();
+        this.infoSections = infoSections;
         this.health = health;
         this.nodeMetrics = nodeMetrics;
     }
@@ -39,23 +39,24 @@ final class MonitoringParts implements AutoCloseable {
     /// Opens the HTTP port, which also answers while the data is loading.
     ///
     /// @return false if `metrics-port` is 0, or if another process uses the port
-    boolean openHttpPort() throws IOException {
+    boolean openHttpPortIfConfigured() throws IOException {
         var metricsConfig = MetricsConfig.of(config);
         if (metricsConfig.port() == 0) {
             return false;
         }
-        SslContext https = null;
+        SslContext httpsContext = null;
         if (metricsConfig.usesTls()) {
-            https = HttpsContext.of(config.subscribe(TlsDirectives::of, TlsDirectives::requireValidForMetricsPort));
+            httpsContext =
+                    HttpsContext.of(config.subscribe(TlsDirectives::of, TlsDirectives::requireValidForMetricsPort));
             config.addRewriteCheck(next -> TlsDirectives.requireValidForMetricsPort(TlsDirectives.of(next)));
         }
-        var metrics = new MetricsPage();
-        metrics.addCollector(new InfoMetrics(this::infoLines));
-        metrics.addCollector(nodeMetrics);
+        var metricsPage = new MetricsPage();
+        metricsPage.addCollector(new InfoMetrics(this::infoLines));
+        metricsPage.addCollector(nodeMetrics);
         try {
-            monitoringPort = new MonitoringPort(metricsConfig, https, health, metrics);
+            monitoringPort = new MonitoringPort(metricsConfig, httpsContext, health, metricsPage);
         } catch (IOException e) {
-            metrics.close();
+            metricsPage.close();
             if (!BindAddresses.isPortInUseError(e)) {
                 throw new IOException(
                         "Could not listen on port %d (metrics): %s".formatted(metricsConfig.port(), e.getMessage()), e);
@@ -71,10 +72,12 @@ final class MonitoringParts implements AutoCloseable {
     }
 
     private Stream<String> infoLines() {
-        var all = info.linesOfAllSections();
-        return state.isClusterEnabled()
-                ? Stream.concat(all, ClusterText.formatClusterInfo(state).lines())
-                : all;
+        var infoSectionLines = infoSections.linesOfAllSections();
+        return servingState.isClusterEnabled()
+                ? Stream.concat(
+                        infoSectionLines,
+                        ClusterText.formatClusterInfo(servingState).lines())
+                : infoSectionLines;
     }
 
     @Override

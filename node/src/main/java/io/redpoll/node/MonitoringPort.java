@@ -10,27 +10,27 @@ import org.jspecify.annotations.Nullable;
 
 /// The HTTP port of a node for Prometheus, Kubernetes and load balancers: `/metrics` and the health checks.
 final class MonitoringPort implements AutoCloseable {
-    private final HttpPort http;
-    private final MetricsPage metrics;
+    private final HttpPort httpPort;
+    private final MetricsPage metricsPage;
 
     /// Starts to listen.
     ///
     /// @param tls for HTTPS; null for HTTP
-    /// @param metrics closed with the port
-    MonitoringPort(MetricsConfig config, @Nullable SslContext tls, NodeHealth health, MetricsPage metrics)
+    /// @param metricsPage closed with the port
+    MonitoringPort(MetricsConfig config, @Nullable SslContext tls, NodeHealth health, MetricsPage metricsPage)
             throws IOException {
-        this.metrics = metrics;
-        http = new HttpPort(HttpListener.bindAddress(config.bindAddress(), config.port()), tls);
-        http.addHealthCheck("/health/live", "alive", health::reasonsNotAlive);
-        http.addHealthCheck("/health/ready", "ready", health::reasonsNotReady);
-        http.addHealthCheck("/health/master", "master", health::reasonsNotMaster);
-        http.addHealthCheck("/health/replica", "replica", health::reasonsNotReplica);
-        http.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
+        this.metricsPage = metricsPage;
+        httpPort = new HttpPort(HttpListener.bindAddress(config.bindAddress(), config.port()), tls);
+        httpPort.addHealthCheck("/health/live", "alive", health::reasonsNotAlive);
+        httpPort.addHealthCheck("/health/ready", "ready", health::reasonsNotReady);
+        httpPort.addHealthCheck("/health/master", "master", health::reasonsNotMaster);
+        httpPort.addHealthCheck("/health/replica", "replica", health::reasonsNotReplica);
+        httpPort.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metricsPage);
     }
 
     @Override
     public void close() {
-        http.close();
-        metrics.close();
+        httpPort.close();
+        metricsPage.close();
     }
 }

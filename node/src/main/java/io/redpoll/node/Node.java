@@ -43,28 +43,28 @@ public final class Node implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Node.class.getName());
 
     private final Config config;
-    private final LoopWatch loopWatch;
-    private final PeerParts peers;
-    private final StorageParts storage;
-    private final ClientParts clients;
-    private final ServingState state;
+    private final LoopWatch eventLoopWatchdog;
+    private final PeerParts peerParts;
+    private final StorageParts storageParts;
+    private final ClientParts clientParts;
+    private final ServingState servingState;
     private final Core core;
-    private final DispatchParts dispatch;
-    private final ScriptingParts scripting;
-    private final PersistenceParts persistence;
-    private final MaintenanceParts maintenance;
-    private final ReplicationParts replication;
+    private final DispatchParts dispatchParts;
+    private final ScriptingParts scriptingParts;
+    private final PersistenceParts persistenceParts;
+    private final MaintenanceParts maintenanceParts;
+    private final ReplicationParts replicationParts;
     private final ShardMember shardMember;
 
     /// Null if cluster mode is off.
-    private final @Nullable ClusterParts cluster;
+    private final @Nullable ClusterParts clusterParts;
 
     private final GracefulShutdown gracefulShutdown;
     private final NodeHealth health;
-    private final MonitoringParts monitoring;
-    private final CommandTable commands;
-    private final PeriodicParts periodicTasks;
-    private final RespServer server;
+    private final MonitoringParts monitoringParts;
+    private final CommandTable commandTable;
+    private final PeriodicParts periodicParts;
+    private final RespServer respServer;
 
     /// Makes a node that does not serve yet, see [#start()].
     ///
@@ -76,90 +76,122 @@ public final class Node implements AutoCloseable {
 
     /// Like [#Node(Config, Slab)].
     ///
-    /// @param loopWatch receives the event loops, to monitor them
+    /// @param eventLoopWatchdog receives the event loops, to monitor them
     /// @param onFatalError called if writing the append-only file fails: no write must be acknowledged after that
     /// @param moreObservers receive all changes of keys, in addition to the node's own observers
     Node(
             Config config,
             Disk disk,
             Slab slab,
-            LoopWatch loopWatch,
+            LoopWatch eventLoopWatchdog,
             Consumer<IOException> onFatalError,
             List<KeyspaceObserver> moreObservers)
             throws IOException {
         this.config = config;
-        this.loopWatch = loopWatch;
+        this.eventLoopWatchdog = eventLoopWatchdog;
         var serverConfig = ServerConfig.of(config);
         var clock = Clock.SYSTEM;
-        peers = new PeerParts(config);
-        storage = new StorageParts(config, disk, slab, clock);
-        var directory = storage.stateDirectory.path();
-        clients = new ClientParts(config, storage, clock);
-        state = newServingState(config, storage.identity.nodeId());
+        peerParts = new PeerParts(config);
+        storageParts = new StorageParts(config, disk, slab, clock);
+        var stateDirectory = storageParts.stateDirectory.path();
+        clientParts = new ClientParts(config, storageParts, clock);
+        servingState = newServingState(config, storageParts.nodeIdentity.nodeId());
         var timer = PeriodicParts.newTimer("timer");
-        core = new Core(config, state, storage.keyspace, storage.journal, clock, new Counters(), this::commands, timer);
+        core = new Core(
+                config,
+                servingState,
+                storageParts.keyspace,
+                storageParts.journal,
+                clock,
+                new Counters(),
+                this::commandTable,
+                timer);
 
-        var observers = new ObserverParts(core, storage, clients, moreObservers);
-        dispatch = new DispatchParts(core, clients, observers);
-        scripting = new ScriptingParts(core, dispatch.longCommands);
-        persistence = new PersistenceParts(core, storage, dispatch, scripting.createLibraryStorage(), onFatalError);
-        maintenance = new MaintenanceParts(core, storage, observers, dispatch, () -> server().releaseAllCachedBlocks());
-        replication =
-                new ReplicationParts(core, peers, storage, clients, observers, dispatch, persistence, maintenance);
-        shardMember = replication.shardMember;
-        cluster = state.isClusterEnabled()
-                ? new ClusterParts(core, peers, directory, observers.keyWaits, dispatch, replication)
+        var observers = new ObserverParts(core, storageParts, clientParts, moreObservers);
+        dispatchParts = new DispatchParts(core, clientParts, observers);
+        scriptingParts = new ScriptingParts(core, dispatchParts.longRunningCommands);
+        persistenceParts = new PersistenceParts(
+                core, storageParts, dispatchParts, scriptingParts.createLibraryStorage(), onFatalError);
+        maintenanceParts = new MaintenanceParts(
+                core, storageParts, observers, dispatchParts, () -> respServer().releaseAllCachedBlocks());
+        replicationParts = new ReplicationParts(
+                core,
+                peerParts,
+                storageParts,
+                clientParts,
+                observers,
+                dispatchParts,
+                persistenceParts,
+                maintenanceParts);
+        shardMember = replicationParts.shardMember;
+        clusterParts = servingState.isClusterEnabled()
+                ? new ClusterParts(
+                        core, peerParts, stateDirectory, observers.blockedClientWaits, dispatchParts, replicationParts)
                 : null;
-        gracefulShutdown = newShutdown();
+        gracefulShutdown = newGracefulShutdown();
 
-        health = new NodeHealth(state, shardMember, gracefulShutdown, loopWatch);
-        dispatch.commandLogs.configure(config.subscribe(MonitoringConfig::of, dispatch.commandLogs::configure));
+        health = new NodeHealth(servingState, shardMember, gracefulShutdown, eventLoopWatchdog);
+        dispatchParts.commandLogs.configure(
+                config.subscribe(MonitoringConfig::of, dispatchParts.commandLogs::configure));
         var info = new InfoParts(
                 core,
-                peers,
-                storage,
-                clients,
+                peerParts,
+                storageParts,
+                clientParts,
                 observers,
-                scripting,
-                persistence,
-                maintenance,
+                scriptingParts,
+                persistenceParts,
+                maintenanceParts,
                 shardMember,
-                cluster,
-                this::server);
+                clusterParts,
+                this::respServer);
         var metrics = new NodeMetrics(
-                state, shardMember, storage.journal, persistence.recovery(), dispatch.commandLogs.slowLog, loopWatch);
-        monitoring = new MonitoringParts(core, info.infoSections, health, metrics);
+                servingState,
+                shardMember,
+                storageParts.journal,
+                persistenceParts.dataRecovery(),
+                dispatchParts.commandLogs.slowLog,
+                eventLoopWatchdog);
+        monitoringParts = new MonitoringParts(core, info.infoSections, health, metrics);
 
-        var acl = new AclParts(core, peers, clients, cluster);
-        commands = NodeCommands.createTable(
+        var acl = new AclParts(core, peerParts, clientParts, clusterParts);
+        commandTable = NodeCommands.createCommandTable(
                 core,
-                peers,
-                storage,
-                clients,
+                peerParts,
+                storageParts,
+                clientParts,
                 observers,
-                dispatch,
-                scripting,
-                persistence,
-                maintenance,
-                replication,
-                cluster,
+                dispatchParts,
+                scriptingParts,
+                persistenceParts,
+                maintenanceParts,
+                replicationParts,
+                clusterParts,
                 info,
                 acl,
                 gracefulShutdown);
-        if (cluster != null) {
-            cluster.subscribeToMapChanges(shardMember, observers.keyWaits, clients.channels);
+        if (clusterParts != null) {
+            clusterParts.subscribeToMapChanges(shardMember, observers.blockedClientWaits, clientParts.pubSubChannels);
         }
-        acl.loadUsers(commands, directory);
-        periodicTasks =
-                new PeriodicParts(core, peers, scripting, persistence, maintenance, replication, cluster, info, acl);
-        server = new RespServer(
-                clients.limits,
+        acl.loadUsers(commandTable, stateDirectory);
+        periodicParts = new PeriodicParts(
+                core,
+                peerParts,
+                scriptingParts,
+                persistenceParts,
+                maintenanceParts,
+                replicationParts,
+                clusterParts,
+                info,
+                acl);
+        respServer = new RespServer(
+                clientParts.clientLimits,
                 eventLoopCount(serverConfig),
-                clients.sessions,
+                clientParts.sessions,
                 shardMember.replyGate(),
-                peers.tls,
-                dispatch.dispatchers::create,
-                loopWatch);
+                peerParts.tlsContext,
+                dispatchParts.dispatchers::create,
+                eventLoopWatchdog);
     }
 
     /// Creates the state of a node that is loading, and is not a master yet.
@@ -172,17 +204,18 @@ public final class Node implements AutoCloseable {
         return state;
     }
 
-    private GracefulShutdown newShutdown() {
-        var control = cluster == null ? null : cluster.controlLink();
-        IntSupplier shutdownSeconds = () -> ProcessConfig.of(config).shutdownTimeoutSeconds();
+    private GracefulShutdown newGracefulShutdown() {
+        var controlLink = clusterParts == null ? null : clusterParts.controlLink();
+        IntSupplier shutdownTimeoutSeconds = () -> ProcessConfig.of(config).shutdownTimeoutSeconds();
         return new GracefulShutdown(
-                state,
-                new ShutdownRewrite(persistence.recovery(), persistence.rewriter()),
-                new ShutdownFailover(shardMember, control, peers.sentinels, shutdownSeconds),
-                dispatch.pauses,
-                new ShutdownCatchUp(shardMember, dispatch.pauses, replication.writeBarrier, shutdownSeconds),
-                persistence.saver(),
-                storage.keyspace.locks(),
+                servingState,
+                new ShutdownRewrite(persistenceParts.dataRecovery(), persistenceParts.aofRewriter()),
+                new ShutdownFailover(shardMember, controlLink, peerParts.watchingSentinels, shutdownTimeoutSeconds),
+                dispatchParts.clientPauses,
+                new ShutdownCatchUp(
+                        shardMember, dispatchParts.clientPauses, replicationParts.writeBarrier, shutdownTimeoutSeconds),
+                persistenceParts.rdbSaver(),
+                storageParts.keyspace.locks(),
                 this);
     }
 
@@ -193,42 +226,44 @@ public final class Node implements AutoCloseable {
     public void start() throws IOException {
         var serverConfig = ServerConfig.of(config);
         try {
-            TlsDirectives.configureAndSubscribe(config, peers.tls);
+            TlsDirectives.configureAndSubscribe(config, peerParts.tlsContext);
         } catch (ConfigException e) {
             throw new IOException(e.reason(), e);
         }
         shardMember.prepareInitialRole();
-        server.listen(serverConfig);
-        config.addRewriteCheck(next -> server.requireBindingsKnownToWork(ServerConfig.of(next), serverConfig));
-        config.addRewriteCheck(next -> TlsDirectives.requireValidAfterRestart(next, peers.tls));
-        if (state.isClusterEnabled()) {
-            var external = ExternalAccessConfig.of(config);
-            server.listenExternal(
+        respServer.listen(serverConfig);
+        config.addRewriteCheck(next -> respServer.requireBindingsKnownToWork(ServerConfig.of(next), serverConfig));
+        config.addRewriteCheck(next -> TlsDirectives.requireValidAfterRestart(next, peerParts.tlsContext));
+        if (servingState.isClusterEnabled()) {
+            var externalAccessConfig = ExternalAccessConfig.of(config);
+            respServer.listenExternal(
                     serverConfig.bindAddresses(),
-                    external.externalPort(),
-                    external.externalTlsPort(),
+                    externalAccessConfig.externalPort(),
+                    externalAccessConfig.externalTlsPort(),
                     serverConfig.tcpBacklog());
         }
         config.subscribe(ServerConfig::of, this::rebindServer);
-        if (monitoring.openHttpPort()) {
-            periodicTasks.nonBlockingTasks.add(loopWatch::submitProbes);
+        if (monitoringParts.openHttpPortIfConfigured()) {
+            periodicParts.nonBlockingTasks.add(eventLoopWatchdog::submitProbes);
         }
         LOG.log(Level.INFO, "Running mode={0}, port={1}.", new Object[] {
-            state.isClusterEnabled() ? "cluster" : "standalone", Integer.toString(server.port())
+            servingState.isClusterEnabled() ? "cluster" : "standalone", Integer.toString(respServer.port())
         });
         LOG.log(Level.INFO, "Server initialized");
 
-        shardMember.start(persistence.recovery().recoverAtStartup(maintenance.defragmenter::compactIfShortOfMemory));
-        persistence.reserveDiskSpace();
-        maintenance.expirer.start();
-        maintenance.defragmenter.start();
-        persistence.saver().onDataLoaded();
-        periodicTasks.start();
-        peers.server.offerServices(peerServices().toArray(BindableService[]::new));
-        if (cluster != null) {
-            cluster.meetService().start();
+        shardMember.start(persistenceParts
+                .dataRecovery()
+                .recoverAtStartup(maintenanceParts.defragmenter::compactIfShortOfMemory));
+        persistenceParts.reserveDiskSpace();
+        maintenanceParts.keyExpirer.start();
+        maintenanceParts.defragmenter.start();
+        persistenceParts.rdbSaver().onDataLoaded();
+        periodicParts.start();
+        peerParts.grpcServer.offerServices(createPeerServices().toArray(BindableService[]::new));
+        if (clusterParts != null) {
+            clusterParts.meetService().start();
         }
-        state.liftRestrictions(ServingState.LOADING); // last, because clients may write from here on
+        servingState.liftRestrictions(ServingState.LOADING); // last, because clients may write from here on
         if (serverConfig.port() != 0) {
             LOG.log(Level.INFO, "Ready to accept connections tcp");
         }
@@ -240,50 +275,50 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private List<BindableService> peerServices() {
+    private List<BindableService> createPeerServices() {
         var services = new ArrayList<BindableService>(shardMember.createGrpcServices(
                 this::applyClusterMap,
-                cluster == null ? null : cluster.slotOwnership(),
-                cluster == null ? null : cluster.controlLink()));
-        services.add(new BackupService(shardMember, persistence.saver(), core.clock()));
-        if (cluster != null) {
-            services.addAll(cluster.createPeerServices(clients.channels));
+                clusterParts == null ? null : clusterParts.slotOwnership(),
+                clusterParts == null ? null : clusterParts.controlLink()));
+        services.add(new BackupService(shardMember, persistenceParts.rdbSaver(), core.clock()));
+        if (clusterParts != null) {
+            services.addAll(clusterParts.createPeerServices(clientParts.pubSubChannels));
         }
         return services;
     }
 
     /// For the parts that are created before the table, because commands need them.
-    private CommandTable commands() {
-        return commands;
+    private CommandTable commandTable() {
+        return commandTable;
     }
 
     /// For the parts that are created before the server.
-    private RespServer server() {
-        return server;
+    private RespServer respServer() {
+        return respServer;
     }
 
     /// Listens on the new addresses and ports. In a cluster, the other nodes know this node by its port.
     private void rebindServer(ServerConfig newConfig) throws ConfigException {
-        if (state.isClusterEnabled() && !server.listensOnPortsOf(newConfig)) {
+        if (servingState.isClusterEnabled() && !respServer.listensOnPortsOf(newConfig)) {
             throw new ConfigException("port", "the port of a node in a cluster cannot change while it runs");
         }
-        server.rebind(newConfig);
+        respServer.rebind(newConfig);
     }
 
     private void applyClusterMap(ClusterMap map) {
-        if (cluster != null) {
-            cluster.controlLink().applyMapAndWait(map);
+        if (clusterParts != null) {
+            clusterParts.controlLink().applyMapAndWait(map);
         }
     }
 
     /// The RESP port.
     public int port() {
-        return server.port();
+        return respServer.port();
     }
 
     /// The RESP port with TLS; 0 if there is none.
     public int tlsPort() {
-        return server.tlsPort();
+        return respServer.tlsPort();
     }
 
     /// M for a master, S for a replica, as in log lines.
@@ -292,10 +327,11 @@ public final class Node implements AutoCloseable {
     }
 
     /// What the node is doing while it starts or shuts down; empty while it serves.
-    String progressText() {
-        if (state.hasRestriction(ServingState.LOADING)) {
+    String startOrShutdownStatusText() {
+        if (servingState.hasRestriction(ServingState.LOADING)) {
             return "Loading %.0f %%"
-                    .formatted(persistence.recovery().loader().progress().loadedPercent());
+                    .formatted(
+                            persistenceParts.dataRecovery().loader().progress().loadedPercent());
         }
         return gracefulShutdown.isInProgress() ? "Ending" : "";
     }
@@ -312,52 +348,52 @@ public final class Node implements AutoCloseable {
 
     /// Returns when the event loops have completed all earlier tasks.
     void drainEventLoops() {
-        server.awaitQueuedTasks();
+        respServer.awaitQueuedTasks();
     }
 
     /// Closes everything, last first. All acknowledged writes are in the append-only file afterwards, if there is one.
     @Override
     public void close() {
-        if (cluster != null) {
-            cluster.meetService().transferSentinelLeadership();
+        if (clusterParts != null) {
+            clusterParts.meetService().transferSentinelLeadership();
         }
-        maintenance.defragmenter.close();
-        server.close();
-        scripting.close();
-        if (cluster != null) {
-            cluster.slotMigrations().close();
+        maintenanceParts.defragmenter.close();
+        respServer.close();
+        scriptingParts.close();
+        if (clusterParts != null) {
+            clusterParts.slotMigrations().close();
         }
-        dispatch.close();
-        monitoring.close();
-        if (cluster != null) {
-            cluster.close();
+        dispatchParts.close();
+        monitoringParts.close();
+        if (clusterParts != null) {
+            clusterParts.close();
         }
-        peers.server.close();
+        peerParts.grpcServer.close();
         shardMember.close();
-        maintenance.expirer.close();
-        if (cluster != null) {
-            cluster.stopMapChangeExecutor();
+        maintenanceParts.keyExpirer.close();
+        if (clusterParts != null) {
+            clusterParts.stopMapChangeExecutor();
         }
-        replication.migrator.close();
-        peers.tls.close();
-        core.timer().shutdownNow();
-        periodicTasks.close();
-        clients.accounts.close();
+        replicationParts.keyMigrator.close();
+        peerParts.tlsContext.close();
+        core.timerExecutor().shutdownNow();
+        periodicParts.close();
+        clientParts.userAccounts.close();
         closeFiles(() -> {
-            try (storage.stateDirectory) {
-                persistence.close();
+            try (storageParts.stateDirectory) {
+                persistenceParts.close();
             }
         });
     }
 
     /// Completes the file, even if [#close()] is still waiting for other threads.
     void closeAppendOnlyFile() {
-        closeFiles(persistence.recovery()::close);
+        closeFiles(persistenceParts.dataRecovery()::close);
     }
 
-    private static void closeFiles(Closeable files) {
+    private static void closeFiles(Closeable fileCloser) {
         try {
-            files.close();
+            fileCloser.close();
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Closing the append-only file failed: it may lack the last writes", e);
         }

@@ -46,83 +46,90 @@ final class NodeCommands {
 
     /// @param cluster null if cluster mode is off
     /// @throws IOException if a `rename-command` directive is invalid
-    static CommandTable createTable(
+    static CommandTable createCommandTable(
             Core core,
-            PeerParts peers,
-            StorageParts storage,
-            ClientParts clients,
-            ObserverParts observers,
+            PeerParts peerParts,
+            StorageParts storageParts,
+            ClientParts clientParts,
+            ObserverParts observerParts,
             DispatchParts dispatch,
             ScriptingParts scripting,
             PersistenceParts persistence,
             MaintenanceParts maintenance,
             ReplicationParts replication,
             @Nullable ClusterParts cluster,
-            InfoParts info,
-            AclParts acl,
+            InfoParts infoParts,
+            AclParts aclParts,
             Shutdown shutdown)
             throws IOException {
         var config = core.config();
-        var state = core.state();
+        var state = core.servingState();
         var keyspace = core.keyspace();
-        var users = clients.accounts.users();
-        var families = new ArrayList<>(DataFamilies.createAll(
+        var users = clientParts.userAccounts.users();
+        var commandFamilies = new ArrayList<>(DataFamilies.createAll(
                 keyspace::databaseCount,
-                storage.keyspaceConfig,
+                storageParts.keyspaceConfig,
                 () -> BloomConfig.of(config),
-                clients.limits::argumentBytesMax,
+                clientParts.clientLimits::argumentBytesMax,
                 state::isClusterEnabled));
-        families.addAll(List.of(
+        commandFamilies.addAll(List.of(
                 new ClusterScanCommands(
                         state::isClusterEnabled,
                         slot -> state.slotMap().isServed(slot),
                         slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY),
                 new TransactionCommands(),
-                new PubSubCommands(clients.channels, cluster == null ? replication.broadcast : cluster.bus()),
-                new TrackingCommands(observers.tracking, clients.sessions),
+                new PubSubCommands(
+                        clientParts.pubSubChannels,
+                        cluster == null ? replication.pubSubRelayToReplicas : cluster.pubSubBus()),
+                new TrackingCommands(observerParts.clientCacheTracking, clientParts.sessions),
                 new ClusterCommands(state, replication.ownNodeEntry, keyspace, core.journal()::end),
                 new ConnectionCommands(
                         users,
                         session -> {
-                            clients.channels.unsubscribeAll(session);
-                            observers.tracking.disableFor(session);
+                            clientParts.pubSubChannels.unsubscribeAll(session);
+                            observerParts.clientCacheTracking.disableFor(session);
                         },
-                        info.helloInfo),
-                new UpgradeCommands(peers.server, acl.peerRights),
+                        infoParts.helloInfo),
+                new UpgradeCommands(peerParts.grpcServer, aclParts.peerRights),
                 new SelectCommands(keyspace, state),
                 new ClientCommands(
-                        clients.sessions, users, keyspace.databaseCount(), storage.keyspaceConfig::isImportMode),
-                new AclCommands(users, clients.accounts.aclLog(), acl.userChanges, core.commands()),
-                new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, core.timer()),
+                        clientParts.sessions,
+                        users,
+                        keyspace.databaseCount(),
+                        storageParts.keyspaceConfig::isImportMode),
+                new AclCommands(
+                        users, clientParts.userAccounts.aclLog(), aclParts.userChangeProposer, core.commandTable()),
+                new ClientPauseCommands(dispatch.clientPauses, MonotonicClock.SYSTEM, core.timerExecutor()),
                 new ModuleCommands(),
-                new ServerCommands(info.infoSections, keyspace, core.clock(), shutdown),
-                new CommandCommands(core.commands()),
+                new ServerCommands(infoParts.infoSections, keyspace, core.clock(), shutdown),
+                new CommandCommands(core.commandTable()),
                 new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
-                new MonitorCommands(dispatch.monitors),
+                new MonitorCommands(dispatch.monitorClients),
                 new SlowlogCommands(dispatch.commandLogs),
                 new HotKeysCommands(dispatch.commandLogs.hotKeySearch, state, core.clock()),
-                new LatencyCommands(dispatch.commandLogs.latencyEvents, core.counters(), core.clock(), core.commands()),
-                new MemoryCommands(info.memoryFacts, keyspace, maintenance.defragmenter),
+                new LatencyCommands(
+                        dispatch.commandLogs.latencyEvents, core.counters(), core.clock(), core.commandTable()),
+                new MemoryCommands(infoParts.memoryFacts, keyspace, maintenance.defragmenter),
                 new DebugCommands(
                         () -> SecurityConfig.of(config).debugCommandAccess(),
                         keyspace,
                         dispatch.internalClients,
-                        dispatch.scriptsMayDebug,
-                        maintenance.expirer,
-                        persistence.createReload()),
+                        dispatch.scriptsMayRunDebugCommand,
+                        maintenance.keyExpirer,
+                        persistence.createDebugReload()),
                 new ConfigCommands(config, core.counters()::reset),
-                new MigrateCommands(replication.migrator, state::masterGeneration)));
-        families.addAll(replication.shardMember.createCommands(
-                core.commands(),
+                new MigrateCommands(replication.keyMigrator, state::masterGeneration)));
+        commandFamilies.addAll(replication.shardMember.createCommands(
+                core.commandTable(),
                 master -> ReplicationConfig.storeCurrentMaster(config, () -> master),
                 cluster == null ? null : cluster.controlLink(),
                 cluster == null ? otherKeys -> null : cluster::deleteKeysOfMovedSlots));
-        families.addAll(persistence.createCommandFamilies());
-        families.addAll(scripting.commandFamilies());
+        commandFamilies.addAll(persistence.createCommandFamilies());
+        commandFamilies.addAll(scripting.commandFamilies());
         if (cluster != null) {
-            families.addAll(cluster.createCommandFamilies());
+            commandFamilies.addAll(cluster.createCommandFamilies());
         }
-        return createTableWithRenames(families, config);
+        return createTableWithRenames(commandFamilies, config);
     }
 
     private static CommandTable createTableWithRenames(List<Family> families, Config config) throws IOException {

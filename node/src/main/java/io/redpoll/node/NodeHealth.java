@@ -12,49 +12,56 @@ import java.util.List;
 /// Each check returns the reasons why it fails; an empty list means success. No check asks another process, because the
 /// failure of one node would then restart healthy ones.
 final class NodeHealth {
-    private final ServingState state;
+    private final ServingState servingState;
     private final ShardMember shardMember;
-    private final GracefulShutdown shutdown;
-    private final LoopWatch loopWatch;
+    private final GracefulShutdown gracefulShutdown;
+    private final LoopWatch eventLoopWatchdog;
 
-    NodeHealth(ServingState state, ShardMember shardMember, GracefulShutdown shutdown, LoopWatch loopWatch) {
-        this.state = state;
+    NodeHealth(
+            ServingState servingState,
+            ShardMember shardMember,
+            GracefulShutdown gracefulShutdown,
+            LoopWatch eventLoopWatchdog) {
+        this.servingState = servingState;
         this.shardMember = shardMember;
-        this.shutdown = shutdown;
-        this.loopWatch = loopWatch;
+        this.gracefulShutdown = gracefulShutdown;
+        this.eventLoopWatchdog = eventLoopWatchdog;
     }
 
     /// Reasons why the process does not work and should be restarted; empty if it works.
     List<String> reasonsNotAlive() {
-        return loopWatch.checkResponsiveAndProbe() ? List.of() : List.of("an event loop has been blocked for 30 s");
+        return eventLoopWatchdog.checkResponsiveAndProbe()
+                ? List.of()
+                : List.of("an event loop has been blocked for 30 s");
     }
 
     /// Reasons not to send clients here; empty if there are none.
     List<String> reasonsNotReady() {
-        var obstacles = new ArrayList<String>();
-        if (state.hasRestriction(ServingState.LOADING)) {
-            obstacles.add("the data is being loaded");
-            return obstacles; // it has no role yet
+        var reasons = new ArrayList<String>();
+        if (servingState.hasRestriction(ServingState.LOADING)) {
+            reasons.add("the data is being loaded");
+            return reasons; // it has no role yet
         }
-        if (state.hasRestriction(ServingState.SAVE_FAILED)) {
-            obstacles.add("the last snapshot failed, writes are refused");
+        if (servingState.hasRestriction(ServingState.SAVE_FAILED)) {
+            reasons.add("the last snapshot failed, writes are refused");
         }
-        if (shutdown.isInProgress()) {
-            obstacles.add("the process is shutting down");
+        if (gracefulShutdown.isInProgress()) {
+            reasons.add("the process is shutting down");
         }
-        if (state.isClusterEnabled()) {
-            var self = state.slotMap().node(state.slotMap().ownNodeId());
-            if (self == null) {
-                obstacles.add("the node is in no cluster");
-                return obstacles; // it has no master either
-            } else if (self.getFailing()) {
-                obstacles.add("the sentinels consider the node down");
+        if (servingState.isClusterEnabled()) {
+            var ownNodeEntry =
+                    servingState.slotMap().node(servingState.slotMap().ownNodeId());
+            if (ownNodeEntry == null) {
+                reasons.add("the node is in no cluster");
+                return reasons; // it has no master either
+            } else if (ownNodeEntry.getFailing()) {
+                reasons.add("the sentinels consider the node down");
             }
         }
         if (!shardMember.hasRecentData()) {
-            obstacles.add("a replica without its master");
+            reasons.add("a replica without its master");
         }
-        return obstacles;
+        return reasons;
     }
 
     /// Reasons not to send writes here; empty if there are none.
@@ -62,7 +69,7 @@ final class NodeHealth {
     /// A master that hands its shard over is still the master: it delays writes until the new master has taken
     /// over.
     List<String> reasonsNotMaster() {
-        if (state.hasRestriction(ServingState.LOADING)) {
+        if (servingState.hasRestriction(ServingState.LOADING)) {
             return List.of("the data is being loaded");
         }
         return shardMember.isMaster() ? List.of() : List.of("a replica");

@@ -15,64 +15,67 @@ import io.redpoll.platform.net.LoopWatch;
 final class NodeMetrics implements MultiCollector {
     private static final double NS_PER_SECOND = 1e9;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final ShardMember shardMember;
     private final Journal journal;
-    private final Recovery recovery;
+    private final Recovery dataRecovery;
     private final CommandLog slowLog;
-    private final LoopWatch loopWatch;
+    private final LoopWatch eventLoopWatchdog;
 
     NodeMetrics(
-            ServingState state,
+            ServingState servingState,
             ShardMember shardMember,
             Journal journal,
-            Recovery recovery,
+            Recovery dataRecovery,
             CommandLog slowLog,
-            LoopWatch loopWatch) {
-        this.state = state;
+            LoopWatch eventLoopWatchdog) {
+        this.servingState = servingState;
         this.shardMember = shardMember;
         this.journal = journal;
-        this.recovery = recovery;
+        this.dataRecovery = dataRecovery;
         this.slowLog = slowLog;
-        this.loopWatch = loopWatch;
+        this.eventLoopWatchdog = eventLoopWatchdog;
     }
 
     @Override
     public MetricSnapshots collect() {
         var scrape = new Scrape();
         addShardMetrics(scrape);
-        scrape.add(
+        scrape.addSample(
                 "redpoll_undone_bytes_total",
                 "Bytes of writes that were undone, because the next master of the shard never received them.",
-                recovery.reloader().rolledBackBytes());
-        scrape.add(
+                dataRecovery.reloader().rolledBackBytes());
+        scrape.addSample(
                 "redpoll_journal_unsynced_bytes",
                 "Bytes of writes that are not on the disk yet; 0 without an append-only file.",
-                recovery.appendOnlyFile().isEnabled()
+                dataRecovery.appendOnlyFile().isEnabled()
                         ? Math.max(0, journal.end() - journal.file().durable())
                         : 0);
-        scrape.add(
+        scrape.addSample(
                 "redpoll_loop_stall_seconds",
                 "The longest delay that an event loop caused for its clients in the last 30 to 60 s.",
-                loopWatch.longestStallNs() / NS_PER_SECOND);
+                eventLoopWatchdog.longestStallNs() / NS_PER_SECOND);
         addSlowLogMetrics(scrape);
-        return scrape.snapshots();
+        return scrape.toMetricSnapshots();
     }
 
     private void addShardMetrics(Scrape scrape) {
-        var own = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
+        var ownShard = servingState.slotMap().shardOfNode(servingState.slotMap().ownNodeId());
         boolean isMaster = shardMember.isMaster();
         var labels = new String[] {
-            "shard", own == null ? "" : own.getName(), "shard_id", own == null ? shardMember.shardId() : own.getId()
+            "shard",
+            ownShard == null ? "" : ownShard.getName(),
+            "shard_id",
+            ownShard == null ? shardMember.shardId() : ownShard.getId()
         };
-        scrape.add("redpoll_leads", "Whether this node is the master of its shard.", isMaster, labels);
-        int expected = own == null ? shardMember.minReplicasToWrite() : own.getReplicasCount();
-        scrape.add(
+        scrape.addSample("redpoll_leads", "Whether this node is the master of its shard.", isMaster, labels);
+        int expectedReplicaCount = ownShard == null ? shardMember.minReplicasToWrite() : ownShard.getReplicasCount();
+        scrape.addSample(
                 "redpoll_replicas_expected",
                 "Replicas that this master should have: from the cluster map, or else min-replicas-to-write.",
-                isMaster ? expected : 0,
+                isMaster ? expectedReplicaCount : 0,
                 labels);
-        scrape.add(
+        scrape.addSample(
                 "redpoll_replicas_in_sync",
                 "Replicas that have all data of this master and keep up.",
                 isMaster ? shardMember.inSyncReplicaCount() : 0,
@@ -80,15 +83,15 @@ final class NodeMetrics implements MultiCollector {
     }
 
     private void addSlowLogMetrics(Scrape scrape) {
-        scrape.add("redis_slowlog_length", "Entries of SLOWLOG.", slowLog.size());
-        var last = slowLog.latestEntries(1);
-        scrape.add(
+        scrape.addSample("redis_slowlog_length", "Entries of SLOWLOG.", slowLog.size());
+        var latestEntries = slowLog.latestEntries(1);
+        scrape.addSample(
                 "redis_slowlog_last_id",
                 "The id of the last entry of SLOWLOG.",
-                last.isEmpty() ? 0 : last.getFirst().id());
-        scrape.add(
+                latestEntries.isEmpty() ? 0 : latestEntries.getFirst().id());
+        scrape.addSample(
                 "redis_last_slow_execution_duration_seconds",
                 "Seconds that the last command in SLOWLOG took.",
-                last.isEmpty() ? 0 : last.getFirst().durationUsOrBytes() / 1e6);
+                latestEntries.isEmpty() ? 0 : latestEntries.getFirst().durationUsOrBytes() / 1e6);
     }
 }

@@ -11,27 +11,32 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /// The parts that observe changes of keys: client tracking, keyspace notifications, blocked clients and WATCH.
 final class ObserverParts {
-    final Tracking tracking;
-    final KeyWaits keyWaits;
+    final Tracking clientCacheTracking;
+    final KeyWaits blockedClientWaits;
     final KeyspaceObservers keyspaceObservers;
 
     /// @param moreObservers receive all changes of keys, in addition to the node's own observers
-    ObserverParts(Core core, StorageParts storage, ClientParts clients, List<KeyspaceObserver> moreObservers) {
+    ObserverParts(Core core, StorageParts storageParts, ClientParts clientParts, List<KeyspaceObserver> moreObservers) {
         var pubSubConfig = new AtomicReference<PubSubConfig>();
-        var notifications = new Notifications(clients.channels);
-        tracking = new Tracking(
-                clients.sessions,
-                storage.slab,
+        var keyspaceNotifications = new Notifications(clientParts.pubSubChannels);
+        clientCacheTracking = new Tracking(
+                clientParts.sessions,
+                storageParts.slabAllocator,
                 () -> pubSubConfig.get().trackedKeysMax(),
-                storage.keyspaceConfig::maxmemoryBytes);
+                storageParts.keyspaceConfig::maxmemoryBytes);
         pubSubConfig.set(core.config().subscribe(PubSubConfig::of, next -> {
             pubSubConfig.set(next);
-            notifications.setEnabledClasses(next.notifiedEventClasses());
-            tracking.evictToLimit();
+            keyspaceNotifications.setEnabledClasses(next.notifiedEventClasses());
+            clientCacheTracking.evictToLimit();
         }));
-        notifications.setEnabledClasses(pubSubConfig.get().notifiedEventClasses());
-        keyWaits = new KeyWaits(core.state());
+        keyspaceNotifications.setEnabledClasses(pubSubConfig.get().notifiedEventClasses());
+        blockedClientWaits = new KeyWaits(core.servingState());
         keyspaceObservers = new KeyspaceObservers(
-                core.keyspace(), core.counters(), tracking, notifications, keyWaits, moreObservers);
+                core.keyspace(),
+                core.counters(),
+                clientCacheTracking,
+                keyspaceNotifications,
+                blockedClientWaits,
+                moreObservers);
     }
 }

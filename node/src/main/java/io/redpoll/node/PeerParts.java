@@ -11,16 +11,16 @@ import io.redpoll.proto.peer.PeerServer;
 
 /// The parts that connect a node with other nodes and with sentinels, and the TLS settings of all connections.
 final class PeerParts {
-    final TlsContext tls = new TlsContext();
+    final TlsContext tlsContext = new TlsContext();
 
     /// Nodes never send a larger message than a publication that waits for a replica.
-    final PeerServer server = new PeerServer(Publications.QUEUED_BYTES_PER_RECEIVER_MAX + (64 << 10));
+    final PeerServer grpcServer = new PeerServer(Publications.QUEUED_BYTES_PER_RECEIVER_MAX + (64 << 10));
 
-    final PeerChannels channels;
-    final WatchingSentinels sentinels;
+    final PeerChannels grpcChannels;
+    final WatchingSentinels watchingSentinels;
 
     PeerParts(Config config) {
-        channels = new PeerChannels(() -> ClusterConfig.peerLogin(config), tls::outgoingContext);
-        sentinels = new WatchingSentinels(MonotonicClock.SYSTEM);
+        grpcChannels = new PeerChannels(() -> ClusterConfig.peerLogin(config), tlsContext::outgoingContext);
+        watchingSentinels = new WatchingSentinels(MonotonicClock.SYSTEM);
     }
 }

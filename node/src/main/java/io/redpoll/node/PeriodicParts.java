@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The tasks that a node runs periodically.
 final class PeriodicParts implements AutoCloseable {
-    /// The tasks on the [timer][Core#timer()], which must never wait.
+    /// The tasks on the [timer][Core#timerExecutor()], which must never wait.
     final PeriodicTasks nonBlockingTasks;
 
     /// The tasks that may wait, for instance for a change of the role.
     private final PeriodicTasks blockingTasks;
 
-    private final ScheduledExecutorService blockingTimer = newTimer("blocking-tasks");
+    private final ScheduledExecutorService blockingTaskExecutor = newTimer("blocking-tasks");
 
     /// @param cluster null if cluster mode is off
     PeriodicParts(
@@ -29,37 +29,37 @@ final class PeriodicParts implements AutoCloseable {
             @Nullable ClusterParts cluster,
             InfoParts info,
             AclParts acl) {
-        var member = replication.shardMember;
-        var control = cluster == null ? null : cluster.controlLink();
-        LongSupplier operations = () -> core.counters().sumOverEventLoops(loop -> loop.processedCommands)
+        var shardMember = replication.shardMember;
+        var controlLink = cluster == null ? null : cluster.controlLink();
+        LongSupplier activityCount = () -> core.counters().sumOverEventLoops(loop -> loop.processedCommands)
                 + core.keyspace().changeCount();
-        blockingTasks = new PeriodicTasks(blockingTimer, operations);
-        blockingTasks.add(persistence.rewriter()::requestIfDue);
-        blockingTasks.add(persistence.saver()::startBackgroundSaveIfDue);
-        blockingTasks.add(persistence.diskSpace()::measureIfDue);
-        blockingTasks.add(member::tick);
-        blockingTasks.add(new FullDiskFailover(member, control, peers.sentinels)::tick);
-        blockingTasks.add(replication.migrator::closeIdleConnections);
+        blockingTasks = new PeriodicTasks(blockingTaskExecutor, activityCount);
+        blockingTasks.add(persistence.aofRewriter()::requestRewriteIfDue);
+        blockingTasks.add(persistence.rdbSaver()::startBackgroundSaveIfDue);
+        blockingTasks.add(persistence.diskSpaceMonitor()::measureIfDue);
+        blockingTasks.add(shardMember::tick);
+        blockingTasks.add(new FullDiskFailover(shardMember, controlLink, peers.watchingSentinels)::tick);
+        blockingTasks.add(replication.keyMigrator::closeIdleConnections);
         if (cluster != null) {
             blockingTasks.add(cluster.slotMigrations()::tick);
             blockingTasks.add(cluster.staleKeyCleaner()::startCleanupIfNeeded);
-            blockingTasks.add(
-                    () -> acl.userChanges.proposeLocalEdits(core.commands().get()));
+            blockingTasks.add(() ->
+                    acl.userChangeProposer.proposeLocalEdits(core.commandTable().get()));
         }
 
-        nonBlockingTasks = new PeriodicTasks(core.timer(), operations);
+        nonBlockingTasks = new PeriodicTasks(core.timerExecutor(), activityCount);
         nonBlockingTasks.add(() -> core.journal().trimMemory(MonotonicClock.SYSTEM.nowNs()));
         nonBlockingTasks.add(info.statsSection::sampleRates);
         nonBlockingTasks.add(info.memoryFacts::updatePeak);
         nonBlockingTasks.add(maintenance.defragmenter::wakeIfDue);
-        nonBlockingTasks.add(scripting.scripts()::enforceMemoryCeiling);
+        nonBlockingTasks.add(scripting.scriptRunner()::enforceMemoryCeiling);
     }
 
     /// Creates a timer that removes cancelled tasks at once. Most timeouts of blocked clients are cancelled, and
     /// must not stay in memory until they are due.
-    static ScheduledThreadPoolExecutor newTimer(String name) {
+    static ScheduledThreadPoolExecutor newTimer(String threadName) {
         var timer = new ScheduledThreadPoolExecutor(
-                1, Thread.ofPlatform().name(name).daemon().factory());
+                1, Thread.ofPlatform().name(threadName).daemon().factory());
         timer.setRemoveOnCancelPolicy(true);
         return timer;
     }
@@ -72,6 +72,6 @@ final class PeriodicParts implements AutoCloseable {
     /// Stops the blocking tasks. The quick ones stop with the node's timer.
     @Override
     public void close() {
-        blockingTimer.shutdownNow();
+        blockingTaskExecutor.shutdownNow();
     }
 }

@@ -30,15 +30,15 @@ import java.util.function.Consumer;
 /// The parts that load the keyspace from files and write it to them: the append-only file, its rewrites, and snapshots.
 final class PersistenceParts implements AutoCloseable {
     private final Config config;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
-    private final DispatchParts dispatch;
-    private final Recovery recovery;
+    private final DispatchParts dispatchParts;
+    private final Recovery dataRecovery;
     private final SnapshotStarter snapshotStarter;
-    private final Rewriter rewriter;
-    private final Saver saver;
-    private final DiskSpace diskSpace;
+    private final Rewriter aofRewriter;
+    private final Saver rdbSaver;
+    private final DiskSpace diskSpaceMonitor;
     private final DiskReserve diskReserve;
 
     /// Also opens and closes the disk reserve of `storage`.
@@ -47,119 +47,119 @@ final class PersistenceParts implements AutoCloseable {
     PersistenceParts(
             Core core,
             StorageParts storage,
-            DispatchParts dispatch,
-            StoredLibraries libraries,
+            DispatchParts dispatchParts,
+            StoredLibraries functionLibraries,
             Consumer<IOException> onFatalError) {
-        this.dispatch = dispatch;
+        this.dispatchParts = dispatchParts;
         config = core.config();
-        state = core.state();
+        servingState = core.servingState();
         keyspace = core.keyspace();
         journal = core.journal();
         diskReserve = storage.diskReserve;
         var clock = core.clock();
         var disk = storage.disk;
         var keyspaceConfig = storage.keyspaceConfig;
-        recovery = new Recovery(
-                storage.identity::shardId,
+        dataRecovery = new Recovery(
+                storage.nodeIdentity::shardId,
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
                 new TimedDisk(
                         disk,
-                        dispatch.commandLogs.latencyEvents,
+                        dispatchParts.commandLogs.latencyEvents,
                         () -> journal.fsyncPolicy() == JournalConfig.Fsync.ALWAYS),
-                state,
+                servingState,
                 keyspace,
                 journal,
                 clock,
-                dispatch.appliers,
-                libraries,
-                () -> new Keyspace(keyspaceConfig, storage.slab, clock),
+                dispatchParts.commandAppliers,
+                functionLibraries,
+                () -> new Keyspace(keyspaceConfig, storage.slabAllocator, clock),
                 onFatalError);
         snapshotStarter = new SnapshotStarter(keyspace, journal.file());
-        rewriter = new Rewriter(
+        aofRewriter = new Rewriter(
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
                 Version.REDIS_VERSION,
-                recovery,
+                dataRecovery,
                 keyspace,
                 snapshotStarter,
                 clock,
                 MonotonicClock.SYSTEM);
-        saver = new Saver(
+        rdbSaver = new Saver(
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
-                recovery::positionToSave,
-                libraries::sources,
+                dataRecovery::positionToSave,
+                functionLibraries::sources,
                 Version.REDIS_VERSION,
                 disk,
                 keyspace,
                 snapshotStarter,
                 clock,
                 MonotonicClock.SYSTEM,
-                state,
-                recovery.missingWrites()::isDataLost);
-        diskSpace = new DiskSpace(() -> JournalDirectives.of(config).dataDirectory(), MonotonicClock.SYSTEM);
-        config.subscribe(SnapshotConfig::of, next -> saver.updateWriteRefusal());
+                servingState,
+                dataRecovery.missingWrites()::isAllDataLost);
+        diskSpaceMonitor = new DiskSpace(() -> JournalDirectives.of(config).dataDirectory(), MonotonicClock.SYSTEM);
+        config.subscribe(SnapshotConfig::of, next -> rdbSaver.updateWriteRefusal());
         config.subscribe(JournalDirectives::of, next -> {
             journal.configure(next);
-            recovery.appendOnlyFile().configure(next);
+            dataRecovery.appendOnlyFile().configure(next);
             diskReserve.configure(next);
-            rewriter.requestIfDue();
+            aofRewriter.requestRewriteIfDue();
         });
-        config.addRewriteCheck(_ -> recovery.appendOnlyFile().requireAofInConfiguredDir());
+        config.addRewriteCheck(_ -> dataRecovery.appendOnlyFile().requireAofInConfiguredDir());
     }
 
     /// Reserves disk space. Called after loading, which may need the space itself, and before the first write.
     void reserveDiskSpace() {
         diskReserve.open(JournalDirectives.of(config), isFull -> {
             if (isFull) {
-                dispatch.pauses.beginPause(ServingState.DISK_FULL);
+                dispatchParts.clientPauses.beginPause(ServingState.DISK_FULL);
             } else {
-                dispatch.pauses.endPause(ServingState.DISK_FULL); // also serves blocked clients again
+                dispatchParts.clientPauses.endPause(ServingState.DISK_FULL); // also serves blocked clients again
             }
         });
     }
 
-    Recovery recovery() {
-        return recovery;
+    Recovery dataRecovery() {
+        return dataRecovery;
     }
 
     SnapshotStarter snapshotStarter() {
         return snapshotStarter;
     }
 
-    Rewriter rewriter() {
-        return rewriter;
+    Rewriter aofRewriter() {
+        return aofRewriter;
     }
 
-    Saver saver() {
-        return saver;
+    Saver rdbSaver() {
+        return rdbSaver;
     }
 
     List<Family> createCommandFamilies() {
         return List.of(
-                new PersistenceCommands(rewriter, saver, Thread::startVirtualThread),
-                new DumpCommands(() -> saver.rdbVersion()));
+                new PersistenceCommands(aofRewriter, rdbSaver, Thread::startVirtualThread),
+                new DumpCommands(() -> rdbSaver.rdbVersion()));
     }
 
     /// For DEBUG RELOAD and DEBUG LOADAOF.
-    Reload createReload() {
+    Reload createDebugReload() {
         return new Reload(
-                state,
+                servingState,
                 keyspace,
-                dispatch.appliers,
-                recovery,
-                rewriter,
+                dispatchParts.commandAppliers,
+                dataRecovery,
+                aofRewriter,
                 snapshotStarter,
                 () -> JournalDirectives.of(config).dataDirectory());
     }
 
     InfoSection createInfoSection() {
-        return new PersistenceSection(state, journal, recovery, rewriter, saver, diskSpace);
+        return new PersistenceSection(servingState, journal, dataRecovery, aofRewriter, rdbSaver, diskSpaceMonitor);
     }
 
-    DiskSpace diskSpace() {
-        return diskSpace;
+    DiskSpace diskSpaceMonitor() {
+        return diskSpaceMonitor;
     }
 
     /// All acknowledged writes are in the append-only file afterwards, if there is one.
@@ -167,10 +167,10 @@ final class PersistenceParts implements AutoCloseable {
     /// @throws IOException if the file may lack the last writes
     @Override
     public void close() throws IOException {
-        rewriter.close();
-        saver.close();
+        aofRewriter.close();
+        rdbSaver.close();
         try (diskReserve) {
-            recovery.close();
+            dataRecovery.close();
         }
     }
 }

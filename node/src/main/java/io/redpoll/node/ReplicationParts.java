@@ -26,10 +26,10 @@ final class ReplicationParts {
 
     final ShardMember shardMember;
     final WriteBarrier writeBarrier;
-    final KeyMigrator migrator;
+    final KeyMigrator keyMigrator;
 
     /// Sends published messages to the replicas.
-    final ReplicaBroadcast broadcast;
+    final ReplicaBroadcast pubSubRelayToReplicas;
 
     /// @throws IOException if the address to announce cannot be determined
     ReplicationParts(
@@ -43,58 +43,72 @@ final class ReplicationParts {
             MaintenanceParts maintenance)
             throws IOException {
         var config = core.config();
-        var identity = storage.identity;
+        var identity = storage.nodeIdentity;
         ownNodeEntry = createOwnNodeEntry(config, identity.nodeId(), storage.stateDirectory);
-        var data = new LocalData(
-                core.state(), core.keyspace(), core.journal(), persistence.recovery(), MonotonicClock.SYSTEM);
-        var snapshots = persistence.snapshotStarter();
-        var replacement = new DataReplacement(
-                data, dispatch.appliers, observers.keyspaceObservers, snapshots, persistence.rewriter());
+        var localDataset = new LocalData(
+                core.servingState(),
+                core.keyspace(),
+                core.journal(),
+                persistence.dataRecovery(),
+                MonotonicClock.SYSTEM);
+        var snapshotStarter = persistence.snapshotStarter();
+        var dataReplacement = new DataReplacement(
+                localDataset,
+                dispatch.commandAppliers,
+                observers.keyspaceObservers,
+                snapshotStarter,
+                persistence.aofRewriter());
         var appliers = new ReplicaAppliers(
-                data, core.commands(), dispatch.appliers, dispatch.dispatchers, snapshots, replacement);
-        writeBarrier = new WriteBarrier(core.keyspace(), dispatch.evictions, maintenance.expirer);
+                localDataset,
+                core.commandTable(),
+                dispatch.commandAppliers,
+                dispatch.dispatchers,
+                snapshotStarter,
+                dataReplacement);
+        writeBarrier = new WriteBarrier(core.keyspace(), dispatch.evictions, maintenance.keyExpirer);
         shardMember = new ShardMember(
                 identity,
                 ownNodeEntry,
-                peers.channels,
-                peers.tls,
-                data,
+                peers.grpcChannels,
+                peers.tlsContext,
+                localDataset,
                 appliers,
-                replacement,
-                new EpochPersistence(data, snapshots, persistence.rewriter()),
-                snapshots,
-                persistence.saver(),
+                dataReplacement,
+                new EpochPersistence(localDataset, snapshotStarter, persistence.aofRewriter()),
+                snapshotStarter,
+                persistence.rdbSaver(),
                 clients.sessions,
-                observers.keyWaits,
-                new FailoverPause(core.state(), dispatch.pauses, core.timer()),
+                observers.blockedClientWaits,
+                new FailoverPause(core.servingState(), dispatch.clientPauses, core.timerExecutor()),
                 writeBarrier,
                 () -> ReplicationConfig.of(config),
                 storage.stateDirectory.path(),
                 storage.disk,
                 storage.random,
-                peers.sentinels,
-                () -> core.state().slotMap().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
+                peers.watchingSentinels,
+                () -> core.servingState().slotMap().shardOfNode(identity.nodeId()) != null
+                        || !peers.watchingSentinels.isEmpty());
         shardMember.setRoleSavedListener(
                 master -> Thread.startVirtualThread(() -> ReplicationConfig.storeCurrentMaster(config, master)));
         config.addAfterRewriteTask(
                 _ -> shardMember.onConfigRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
         shardMember.setLeaseRequired(
                 config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, shardMember::setLeaseRequired));
-        migrator = new KeyMigrator(
-                core.state(),
+        keyMigrator = new KeyMigrator(
+                core.servingState(),
                 dispatch.keysInTransit,
                 dispatch.internalClients,
-                peers.channels,
-                peers.tls,
-                core.timer());
+                peers.grpcChannels,
+                peers.tlsContext,
+                core.timerExecutor());
         config.subscribe(ReplicationConfig::of, next -> shardMember.updateServingRestrictions());
         shardMember.configureStrictMode(config.subscribe(StrictConfig::of, next -> {
             next.checkCombinations();
             shardMember.configureStrictMode(next);
         }));
-        broadcast = shardMember.createPubSubRelayToReplicas();
-        shardMember.setPublicationListener(
-                message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forwardToReplicas));
+        pubSubRelayToReplicas = shardMember.createPubSubRelayToReplicas();
+        shardMember.setPublicationListener(message -> BusService.deliverFromMaster(
+                clients.pubSubChannels, message, pubSubRelayToReplicas::forwardToReplicas));
     }
 
     private static NodeEntry createOwnNodeEntry(Config config, String nodeId, StateDirectory stateDirectory)

@@ -16,42 +16,47 @@ import java.util.function.LongSupplier;
 
 /// The parts that run Lua scripts and functions.
 final class ScriptingParts implements AutoCloseable {
-    private final Scripts scripts;
-    private final Functions functions = new Functions();
-    private final ScriptCache cache;
+    private final Scripts scriptRunner;
+    private final Functions functionRegistry = new Functions();
+    private final ScriptCache scriptCache;
     private final EvalCommands evalCommands;
     private final FunctionCommands functionCommands;
 
-    ScriptingParts(Core core, LongCommands longCommands) {
+    ScriptingParts(Core core, LongCommands longRunningCommands) {
         var config = core.config();
-        var timer = core.timer();
-        scripts = new Scripts(
-                longCommands,
+        var timer = core.timerExecutor();
+        scriptRunner = new Scripts(
+                longRunningCommands,
                 timer,
                 () -> ScriptConfig.of(config).busyReplyThresholdMs(),
                 ServerConfig.dialect(config).reportedRedisVersion());
-        cache = new ScriptCache(core.counters().evictedScripts);
+        scriptCache = new ScriptCache(core.counters().evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
-        evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);
+        evalCommands = new EvalCommands(scriptRunner, scriptCache, memoryBytesMax);
         functionCommands = new FunctionCommands(
-                scripts, functions, FunctionPayload::encode, FunctionPayload::forEachLibrary, memoryBytesMax, timer);
+                scriptRunner,
+                functionRegistry,
+                FunctionPayload::encode,
+                FunctionPayload::forEachLibrary,
+                memoryBytesMax,
+                timer);
     }
 
     /// Saves the libraries of functions in snapshots, and loads them.
     LibraryStorage createLibraryStorage() {
-        return new LibraryStorage(scripts, functions);
+        return new LibraryStorage(scriptRunner, functionRegistry);
     }
 
-    Scripts scripts() {
-        return scripts;
+    Scripts scriptRunner() {
+        return scriptRunner;
     }
 
-    Functions functions() {
-        return functions;
+    Functions functionRegistry() {
+        return functionRegistry;
     }
 
-    ScriptCache cache() {
-        return cache;
+    ScriptCache scriptCache() {
+        return scriptCache;
     }
 
     List<Family> commandFamilies() {
@@ -60,6 +65,6 @@ final class ScriptingParts implements AutoCloseable {
 
     @Override
     public void close() {
-        scripts.close();
+        scriptRunner.close();
     }
 }

@@ -10,20 +10,21 @@ public final class Signals {
 
     /// Runs the action, on a thread of the JVM, each time the signal arrives.
     ///
-    /// @param name without SIG
-    public static void registerHandler(String name, Runnable action) {
+    /// @param signalName without SIG
+    public static void registerHandler(String signalName, Runnable action) {
         try {
-            var signal = Class.forName("sun.misc.Signal");
-            var handler = Class.forName("sun.misc.SignalHandler");
-            var proxy =
-                    Proxy.newProxyInstance(handler.getClassLoader(), new Class<?>[] {handler}, (self, method, args) -> {
+            var signalClass = Class.forName("sun.misc.Signal");
+            var handlerInterface = Class.forName("sun.misc.SignalHandler");
+            var proxy = Proxy.newProxyInstance(
+                    handlerInterface.getClassLoader(), new Class<?>[] {handlerInterface}, (self, method, args) -> {
                         action.run();
                         return null;
                     });
-            signal.getMethod("handle", signal, handler)
-                    .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
+            signalClass
+                    .getMethod("handle", signalClass, handlerInterface)
+                    .invoke(null, signalClass.getConstructor(String.class).newInstance(signalName), proxy);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("the JVM does not let SIG" + name + " be handled", e);
+            throw new IllegalStateException("the JVM does not let SIG" + signalName + " be handled", e);
         }
     }
 }

@@ -32,7 +32,7 @@ final class StateDirectory implements AutoCloseable {
     private static final String LOCK_FILE_NAME = "node.lock";
 
     private static final long LOCK_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOCK_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long LOCK_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Path path;
 
@@ -51,44 +51,47 @@ final class StateDirectory implements AutoCloseable {
         var directory = JournalDirectives.of(config).dataDirectory();
         int port = ServerConfig.of(config).port();
         if (ClusterConfig.of(config).isEnabled()) {
-            var opened = lock(directory.resolve(ClusterConfig.stateSubdirectory(config)), port);
-            if (opened == null) {
+            var lockedDirectory =
+                    lockWaitingForPredecessor(directory.resolve(ClusterConfig.stateSubdirectory(config)), port);
+            if (lockedDirectory == null) {
                 throw new IOException(
                         "Sorry, the cluster configuration file %s is already used by a different Redis Cluster node. Please make sure that different nodes use different cluster configuration files, or another dir."
                                 .formatted(ClusterConfig.clusterConfigFileName(config)));
             }
-            return opened;
+            return lockedDirectory;
         }
-        var own = directory.resolve("node-" + port);
-        var opened = Files.exists(own) ? null : lock(directory, port);
-        if (opened == null && !wasLastLockedByPort(port, directory)) {
-            opened = lock(own, port);
+        var portSubdirectory = directory.resolve("node-" + port);
+        var lockedDirectory = Files.exists(portSubdirectory) ? null : lockWaitingForPredecessor(directory, port);
+        if (lockedDirectory == null && !wasLastLockedByPort(port, directory)) {
+            lockedDirectory = lockWaitingForPredecessor(portSubdirectory, port);
         }
-        if (opened == null) {
+        if (lockedDirectory == null) {
             throw new IOException(directory + " is in use by another running node with port " + port);
         }
-        return opened;
+        return lockedDirectory;
     }
 
     /// Returns null if another process keeps the lock.
-    private static @Nullable StateDirectory lock(Path path, int port) throws IOException {
+    private static @Nullable StateDirectory lockWaitingForPredecessor(Path path, int port) throws IOException {
         Files.createDirectories(path);
         long beganNs = System.nanoTime();
-        var opened = tryLock(path, port);
-        while (opened == null && wasLastLockedByPort(port, path) && System.nanoTime() - beganNs < LOCK_WAIT_NS_MAX) {
-            LockSupport.parkNanos(LOCK_RETRY_NS);
-            opened = tryLock(path, port);
+        var lockedDirectory = tryLock(path, port);
+        while (lockedDirectory == null
+                && wasLastLockedByPort(port, path)
+                && System.nanoTime() - beganNs < LOCK_WAIT_NS_MAX) {
+            LockSupport.parkNanos(LOCK_RETRY_DELAY_NS);
+            lockedDirectory = tryLock(path, port);
         }
-        return opened;
+        return lockedDirectory;
     }
 
     private static @Nullable StateDirectory tryLock(Path path, int port) throws IOException {
         var file = FileChannel.open(path.resolve(LOCK_FILE_NAME), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        FileLock held;
+        FileLock fileLock;
         try {
-            held = file.tryLock();
+            fileLock = file.tryLock();
         } catch (OverlappingFileLockException ofThisProcess) {
-            held = null;
+            fileLock = null;
         } catch (IOException e) {
             LOG.log(Level.WARNING, "Cannot lock {0}: {1}. Make sure that no other node uses it", new Object[] {
                 path, e.getMessage()
@@ -96,7 +99,7 @@ final class StateDirectory implements AutoCloseable {
             file.close();
             return new StateDirectory(path, null);
         }
-        if (held == null) {
+        if (fileLock == null) {
             file.close();
             return null;
         }
@@ -107,8 +110,8 @@ final class StateDirectory implements AutoCloseable {
 
     /// Whether the last node that locked the directory has this port.
     private static boolean wasLastLockedByPort(int port, Path path) throws IOException {
-        var lock = path.resolve(LOCK_FILE_NAME);
-        return Files.exists(lock) && Files.readString(lock).equals(Integer.toString(port));
+        var lockFilePath = path.resolve(LOCK_FILE_NAME);
+        return Files.exists(lockFilePath) && Files.readString(lockFilePath).equals(Integer.toString(port));
     }
 
     Path path() {

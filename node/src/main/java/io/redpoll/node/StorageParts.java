@@ -19,7 +19,7 @@ import java.security.SecureRandom;
 /// The parts that hold a node's data: the keyspace, the journal, the disk, and the directory with the node's
 /// identity.
 final class StorageParts {
-    final Slab slab;
+    final Slab slabAllocator;
     final KeyspaceConfig keyspaceConfig;
     final Keyspace keyspace;
     final Journal journal;
@@ -31,13 +31,13 @@ final class StorageParts {
     final Disk disk;
     final SecureRandom random;
     final StateDirectory stateDirectory;
-    final NodeIdentity identity;
+    final NodeIdentity nodeIdentity;
 
     /// @throws IOException if the node's directory cannot be used
-    StorageParts(Config config, Disk rawDisk, Slab slab, Clock clock) throws IOException {
-        this.slab = slab;
+    StorageParts(Config config, Disk rawDisk, Slab slabAllocator, Clock clock) throws IOException {
+        this.slabAllocator = slabAllocator;
         keyspaceConfig = KeyspaceDirectives.createLiveConfig(config);
-        keyspace = new Keyspace(keyspaceConfig, slab, clock);
+        keyspace = new Keyspace(keyspaceConfig, slabAllocator, clock);
         var journalConfig = JournalDirectives.of(config);
         journal = new Journal(journalConfig);
         dataDirectory = journalConfig.dataDirectory();
@@ -45,6 +45,6 @@ final class StorageParts {
         disk = new ReservingDisk(rawDisk, diskReserve);
         random = new SecureRandom();
         stateDirectory = StateDirectory.open(config);
-        identity = NodeIdentity.open(stateDirectory.path(), disk, random);
+        nodeIdentity = NodeIdentity.open(stateDirectory.path(), disk, random);
     }
 }

@@ -103,11 +103,11 @@ public final class TestDispatch implements AutoCloseable {
     }
 
     public Pauses pauses() {
-        return parts.pauses;
+        return parts.clientPauses;
     }
 
     public LongCommands longCommands() {
-        return parts.longCommands;
+        return parts.longRunningCommands;
     }
 
     public Evictions evictions() {
@@ -123,7 +123,7 @@ public final class TestDispatch implements AutoCloseable {
     }
 
     public Appliers appliers() {
-        return parts.appliers;
+        return parts.commandAppliers;
     }
 
     public KeysInTransit keysInTransit() {
@@ -131,7 +131,7 @@ public final class TestDispatch implements AutoCloseable {
     }
 
     public AtomicBoolean scriptsMayDebug() {
-        return parts.scriptsMayDebug;
+        return parts.scriptsMayRunDebugCommand;
     }
 
     @Override

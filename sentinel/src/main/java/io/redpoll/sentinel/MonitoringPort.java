@@ -48,16 +48,16 @@ final class MonitoringPort implements AutoCloseable {
     /// Metrics that are available even before the group is found.
     private MetricSnapshots scrapeBasicMetrics() {
         var scrape = new Scrape();
-        scrape.add(
+        scrape.addSample(
                 "redpoll_sentinel_has_leader",
                 "Whether this sentinel knows the leader of the sentinels.",
                 readinessProblems().isEmpty());
-        scrape.add(
+        scrape.addSample(
                 "redpoll_loop_stall_seconds",
                 "The longest delay that an event loop caused in the last 30 to 60 s.",
                 eventLoopWatchdog.longestStallNs() / 1e9);
         eventLoopWatchdog.submitProbes();
-        return scrape.snapshots();
+        return scrape.toMetricSnapshots();
     }
 
     private List<String> readinessProblems() {

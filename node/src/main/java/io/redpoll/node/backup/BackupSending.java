@@ -82,7 +82,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     private void saveAndSendSnapshot() {
         try {
-            var rdbFile = rdbSaver.writeForReplica(
+            var rdbFile = rdbSaver.writeRdbForReplica(
                     new Saver.Contents(true, true, RdbVersion.AUTO),
                     this::awaitSnapshotRequest,
                     this::onSnapshotStart,

@@ -29,22 +29,22 @@ public final class CommandStatsSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
+    public void writeFields(InfoLines infoLines) {
         for (var command : commandTable.get().allCommands()) {
-            var sum = counters.sumForCommand(command.id());
-            if (!sum.isEmpty()) {
-                long us = sum.totalNs() / 1000;
-                double each = sum.calls() == 0 ? 0 : sum.totalNs() / 1000.0 / sum.calls();
-                to.addField(
+            var totals = counters.sumForCommand(command.id());
+            if (!totals.isEmpty()) {
+                long totalUs = totals.totalNs() / 1000;
+                double usPerCall = totals.calls() == 0 ? 0 : totals.totalNs() / 1000.0 / totals.calls();
+                infoLines.addField(
                         "cmdstat_" + command.name,
                         String.format(
                                 Locale.ROOT,
                                 "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-                                sum.calls(),
-                                us,
-                                each,
-                                sum.rejectedCalls(),
-                                sum.failedCalls()));
+                                totals.calls(),
+                                totalUs,
+                                usPerCall,
+                                totals.rejectedCalls(),
+                                totals.failedCalls()));
             }
         }
     }

@@ -40,27 +40,27 @@ public final class DebugCommands implements Family {
 
     private final Supplier<ProtectedCommandAccess> accessPolicy;
     private final Keyspace keyspace;
-    private final AtomicBoolean scriptsMayDebug;
+    private final AtomicBoolean mayScriptsRunDebug;
     private final Expirer expirer;
     private final Reload reloader;
-    private final Inspector inspector;
-    private final Populate populator;
+    private final Inspector keyspaceInspector;
+    private final Populate keyPopulator;
 
-    /// @param scriptsMayDebug set by DEBUG SET-DISABLE-DENY-SCRIPTS
+    /// @param mayScriptsRunDebug set by DEBUG SET-DISABLE-DENY-SCRIPTS
     public DebugCommands(
             Supplier<ProtectedCommandAccess> accessPolicy,
             Keyspace keyspace,
             InternalClients internalClients,
-            AtomicBoolean scriptsMayDebug,
+            AtomicBoolean mayScriptsRunDebug,
             Expirer expirer,
             Reload reloader) {
         this.accessPolicy = accessPolicy;
         this.keyspace = keyspace;
-        this.scriptsMayDebug = scriptsMayDebug;
+        this.mayScriptsRunDebug = mayScriptsRunDebug;
         this.expirer = expirer;
         this.reloader = reloader;
-        this.inspector = new Inspector(keyspace);
-        this.populator = new Populate(internalClients);
+        this.keyspaceInspector = new Inspector(keyspace);
+        this.keyPopulator = new Populate(internalClients);
     }
 
     @Override
@@ -83,13 +83,13 @@ public final class DebugCommands implements Family {
                         call.session().delegation().clientSession().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
-        var word = Ascii.toLowerCase(call.at(1).toString());
-        boolean known = switch (call.count()) {
-            case 2 -> tryRunWithoutArguments(word, call);
-            case 3 -> tryRunWithOneArgument(word, call);
+        var subcommand = Ascii.toLowerCase(call.at(1).toString());
+        boolean wasHandled = switch (call.count()) {
+            case 2 -> tryRunWithoutArguments(subcommand, call);
+            case 3 -> tryRunWithOneArgument(subcommand, call);
             default -> false;
         };
-        if (!known && !tryRunWithAnyArguments(word, call)) {
+        if (!wasHandled && !tryRunWithAnyArguments(subcommand, call)) {
             throw CommandException.subcommandSyntaxError("debug", call.at(1).toString());
         }
     }
@@ -103,7 +103,7 @@ public final class DebugCommands implements Family {
             case "help" -> DebugHelp.write(call.reply());
             case "digest" -> {
                 moveToWorkerThread(call);
-                call.reply().simple(inspector.digestOfAllData());
+                call.reply().simple(keyspaceInspector.digestOfAllData());
             }
             case "structsize" -> call.reply().bulk("bits:64 record-header:8 bucket:64 table-entry:8 ");
             case "loadaof" -> {
@@ -127,7 +127,7 @@ public final class DebugCommands implements Family {
                 call.reply().ok();
             }
             case "set-disable-deny-scripts" -> {
-                scriptsMayDebug.set(!argument.is("0"));
+                mayScriptsRunDebug.set(!argument.is("0"));
                 call.reply().ok();
             }
             case "pause-cron", "dict-resizing", "quicklist-packed-threshold", "set-skip-checksum-validation" ->
@@ -137,7 +137,7 @@ public final class DebugCommands implements Family {
                 call.reply().ok();
             }
             case "error" -> throw new CommandException(argument.toString());
-            case "protocol" -> DebugReplies.writeExample(argument, call.reply());
+            case "protocol" -> DebugReplies.writeExampleReply(argument, call.reply());
             case "object" -> replyDebugObject(call, argument);
             case "listpack" -> {
                 requireEncoding(call, argument, List.of("listpack"), "Not a listpack encoded object.");
@@ -177,7 +177,7 @@ public final class DebugCommands implements Family {
                     return false;
                 }
                 moveToWorkerThread(call);
-                populator.createKeysAndReply(call);
+                keyPopulator.createKeysAndReply(call);
             }
             case "stringmatch-len" -> {
                 if (call.count() != 4) {
@@ -237,9 +237,9 @@ public final class DebugCommands implements Family {
         }
     }
 
-    private void reloadData(Call call, boolean appendOnlyFile) {
+    private void reloadData(Call call, boolean usesAppendOnlyFile) {
         try {
-            if (appendOnlyFile) {
+            if (usesAppendOnlyFile) {
                 reloader.reloadViaAppendOnlyFile();
             } else {
                 reloader.reloadViaTemporaryFile();
@@ -252,15 +252,15 @@ public final class DebugCommands implements Family {
     }
 
     /// The event loop sleeps, and all its clients wait; with a single loop, the whole server does.
-    private static void sleep(Call call, Slice seconds) {
-        double wanted;
+    private static void sleep(Call call, Slice secondsText) {
+        double sleepSeconds;
         try {
-            wanted = Double.parseDouble(seconds.toString());
+            sleepSeconds = Double.parseDouble(secondsText.toString());
         } catch (NumberFormatException e) {
-            wanted = 0;
+            sleepSeconds = 0;
         }
         try {
-            TimeUnit.NANOSECONDS.sleep((long) (Math.max(0, wanted) * 1e9));
+            TimeUnit.NANOSECONDS.sleep((long) (Math.max(0, sleepSeconds) * 1e9));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -271,7 +271,7 @@ public final class DebugCommands implements Family {
         moveToWorkerThread(call);
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            call.reply().simple(inspector.digestOf(call.session().db(), call.at(i)));
+            call.reply().simple(keyspaceInspector.digestOf(call.session().db(), call.at(i)));
         }
     }
 
@@ -286,7 +286,7 @@ public final class DebugCommands implements Family {
 
     /// The reply of DEBUG OBJECT. As in Redis, an expired key is still described until it is removed from memory.
     private String describeKey(Call call, Slice key) {
-        return inspector.withSlotLocked(
+        return keyspaceInspector.withSlotLocked(
                 call.session().db(),
                 key,
                 Access.BEFORE_ANY_EXPIRY,
@@ -295,7 +295,7 @@ public final class DebugCommands implements Family {
 
     private void requireEncoding(Call call, Slice key, List<String> encodings, String errorMessage) {
         moveToWorkerThread(call);
-        var encoding = inspector.withSlotLocked(
+        var encoding = keyspaceInspector.withSlotLocked(
                 call.session().db(),
                 key,
                 call.nowMs(),
@@ -316,11 +316,11 @@ public final class DebugCommands implements Family {
         if (database < 0 || database >= keyspace.databaseCount()) {
             throw CommandException.error("Out of range database");
         }
-        int number = (int) database;
+        int databaseIndex = (int) database;
         call.reply()
                 .verbatim(
                         "txt",
                         "[Dictionary HT]\n number of elements: %d\n[Expires HT]\n number of elements: %d\n"
-                                .formatted(keyspace.keyCount(number), keyspace.volatileKeyCount(number)));
+                                .formatted(keyspace.keyCount(databaseIndex), keyspace.volatileKeyCount(databaseIndex)));
     }
 }

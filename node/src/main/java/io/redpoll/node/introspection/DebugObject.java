@@ -16,7 +16,7 @@ final class DebugObject {
             return "";
         }
         long idleSeconds = access.keys().idleSeconds(key);
-        long clock = (nowMs / 1000 - idleSeconds) & 0xff_ffff;
+        long lruClock = (nowMs / 1000 - idleSeconds) & 0xff_ffff;
         var value = type == Type.STRING ? access.strings().get(key) : null;
         return String.format(
                 Locale.ROOT,
@@ -24,7 +24,7 @@ final class DebugObject {
                 value == null ? 0 : value.address(),
                 access.keys().encodingName(key),
                 value == null ? access.keys().memoryUsageBytes(key, Long.MAX_VALUE) : serializedLength(value),
-                clock,
+                lruClock,
                 idleSeconds);
     }
 

@@ -12,8 +12,8 @@ final class DebugReplies {
 
     private DebugReplies() {}
 
-    static void writeExample(Slice type, RespWriter reply) {
-        switch (Ascii.toLowerCase(type.toString())) {
+    static void writeExampleReply(Slice typeName, RespWriter reply) {
+        switch (Ascii.toLowerCase(typeName.toString())) {
             case "string" -> reply.bulk("Hello World");
             case "integer" -> reply.integer(12_345);
             case "double" -> reply.real("3.141");

@@ -39,10 +39,10 @@ final class Digest {
 
     /// Hashes the bytes in parts, because a value may be larger than the heap.
     private void xorHashOf(Slice bytes) {
-        var part = new Slice();
-        for (int from = 0; from < bytes.length(); from += HASH_CHUNK_BYTES) {
-            part.point(bytes.address() + from, Math.min(HASH_CHUNK_BYTES, bytes.length() - from));
-            sha1.update(part.toBytes(HASH_CHUNK_BYTES));
+        var chunk = new Slice();
+        for (int offset = 0; offset < bytes.length(); offset += HASH_CHUNK_BYTES) {
+            chunk.point(bytes.address() + offset, Math.min(HASH_CHUNK_BYTES, bytes.length() - offset));
+            sha1.update(chunk.toBytes(HASH_CHUNK_BYTES));
         }
         xorIntoDigest(sha1.digest());
     }
@@ -87,9 +87,9 @@ final class Digest {
 
     private void mixNonStringValue(ElementIterator value, long expiresAtMs) {
         mix(value.type());
-        var module = value.moduleType();
-        if (module != null) {
-            module.saveToRdb(value.moduleRoot(), new ModuleItems());
+        var moduleType = value.moduleType();
+        if (moduleType != null) {
+            moduleType.saveToRdb(value.moduleRoot(), new ModuleItems());
         } else if (value.type() == Type.STREAM) {
             mixStream(value.stream());
         } else {
@@ -104,19 +104,19 @@ final class Digest {
                 case Type.LIST -> mix(value.elementName());
                 case Type.SET -> xorHashOf(value.elementName());
                 case Type.HASH -> {
-                    var field = new Digest();
-                    field.mix(value.elementName());
-                    field.mix(value.fieldValue());
+                    var fieldDigest = new Digest();
+                    fieldDigest.mix(value.elementName());
+                    fieldDigest.mix(value.fieldValue());
                     if (value.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
-                        field.xorHashOf(FIELD_EXPIRY_MARKER);
+                        fieldDigest.xorHashOf(FIELD_EXPIRY_MARKER);
                     }
-                    xorHashOf(field);
+                    xorHashOf(fieldDigest);
                 }
                 case Type.SORTED_SET -> {
-                    var member = new Digest();
-                    member.mix(value.elementName());
-                    member.mix(formatScore(value.score()));
-                    xorHashOf(member);
+                    var memberDigest = new Digest();
+                    memberDigest.mix(value.elementName());
+                    memberDigest.mix(formatScore(value.score()));
+                    xorHashOf(memberDigest);
                 }
                 default -> throw CommandException.error("DEBUG has no digest for values of type " + value.type());
             }
@@ -195,16 +195,16 @@ final class Digest {
 
         @Override
         public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-            var one = beginKeyDigest(database, key);
-            one.mixString(value, expiresAtMs);
-            digest.xorHashOf(one);
+            var keyDigest = beginKeyDigest(database, key);
+            keyDigest.mixString(value, expiresAtMs);
+            digest.xorHashOf(keyDigest);
         }
 
         @Override
         public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            var one = beginKeyDigest(database, key);
-            one.mixNonStringValue(value, expiresAtMs);
-            digest.xorHashOf(one);
+            var keyDigest = beginKeyDigest(database, key);
+            keyDigest.mixNonStringValue(value, expiresAtMs);
+            digest.xorHashOf(keyDigest);
         }
 
         private Digest beginKeyDigest(int database, Slice key) {
@@ -212,9 +212,9 @@ final class Digest {
                 digest.mix(database);
                 lastDatabase = database;
             }
-            var one = new Digest();
-            one.mix(key);
-            return one;
+            var keyDigest = new Digest();
+            keyDigest.mix(key);
+            return keyDigest;
         }
 
         @Override

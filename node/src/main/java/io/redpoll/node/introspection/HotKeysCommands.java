@@ -35,13 +35,13 @@ public final class HotKeysCommands implements Family {
     private static final long DURATION_SECONDS_MAX = 1_000_000;
 
     private final AtomicReference<@Nullable HotKeys> currentSearch;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Clock clock;
 
     /// @param currentSearch shared with all event loops; contains the running search
-    public HotKeysCommands(AtomicReference<@Nullable HotKeys> currentSearch, ServingState state, Clock clock) {
+    public HotKeysCommands(AtomicReference<@Nullable HotKeys> currentSearch, ServingState servingState, Clock clock) {
         this.currentSearch = currentSearch;
-        this.state = state;
+        this.servingState = servingState;
         this.clock = clock;
     }
 
@@ -68,13 +68,14 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with OK.
     void hotkeysStart(Call call) {
-        var wanted = parseSearch(call);
-        var before = currentSearch.get();
-        if (isRunning(before) || !currentSearch.compareAndSet(before, new HotKeys(wanted, clock.nowMs()))) {
+        var searchOptions = parseSearch(call);
+        var previousSearch = currentSearch.get();
+        if (isRunning(previousSearch)
+                || !currentSearch.compareAndSet(previousSearch, new HotKeys(searchOptions, clock.nowMs()))) {
             throw CommandException.error("hotkey tracking session already in progress");
         }
-        if (before != null) {
-            before.discardRankings();
+        if (previousSearch != null) {
+            previousSearch.discardRankings();
         }
         call.reply().ok();
     }
@@ -89,17 +90,18 @@ public final class HotKeysCommands implements Family {
             throw CommandException.error("METRICS parameter is required");
         }
         var metrics = parseMetrics(options);
-        int count = COUNT_DEFAULT;
-        long seconds = 0;
-        long ratio = 1;
+        int topKeyCount = COUNT_DEFAULT;
+        long durationSeconds = 0;
+        long sampleRatio = 1;
         BitSet slots = null;
         while (options.next()) {
             if (options.is("COUNT")) {
-                count = (int) parseLongInRange(options, 1, COUNT_MAX, "COUNT must be between 1 and 64");
+                topKeyCount = (int) parseLongInRange(options, 1, COUNT_MAX, "COUNT must be between 1 and 64");
             } else if (options.is("DURATION")) {
-                seconds = parseLongInRange(options, 1, DURATION_SECONDS_MAX, "DURATION must be between 1 and 1000000");
+                durationSeconds =
+                        parseLongInRange(options, 1, DURATION_SECONDS_MAX, "DURATION must be between 1 and 1000000");
             } else if (options.is("SAMPLE")) {
-                ratio = parseLongInRange(options, 1, Long.MAX_VALUE, "SAMPLE ratio must be positive");
+                sampleRatio = parseLongInRange(options, 1, Long.MAX_VALUE, "SAMPLE ratio must be positive");
             } else if (options.is("SLOTS")) {
                 if (slots != null) {
                     throw CommandException.error("SLOTS parameter already specified");
@@ -109,14 +111,14 @@ public final class HotKeysCommands implements Family {
                 throw CommandException.SYNTAX;
             }
         }
-        return new Search(metrics.ranksByTime, metrics.ranksByBytes, count, seconds, ratio, slots);
+        return new Search(metrics.ranksByTime, metrics.ranksByBytes, topKeyCount, durationSeconds, sampleRatio, slots);
     }
 
-    private static long parseLongInRange(Options options, long min, long max, String error) {
+    private static long parseLongInRange(Options options, long min, long max, String errorMessage) {
         var value = options.value();
         long number = value.isLong() ? value.toLong() : min - 1;
         if (number < min || number > max) {
-            throw CommandException.error(error);
+            throw CommandException.error(errorMessage);
         }
         return number;
     }
@@ -125,48 +127,48 @@ public final class HotKeysCommands implements Family {
 
     /// Names of unknown metrics are skipped, because later versions may have them.
     private static Metrics parseMetrics(Options options) {
-        long count = parseLongInRange(options, 1, Integer.MAX_VALUE, "METRICS count must be positive");
-        boolean byTime = false;
-        boolean byBytes = false;
-        for (long i = 0; i < count; i++) {
+        long metricCount = parseLongInRange(options, 1, Integer.MAX_VALUE, "METRICS count must be positive");
+        boolean ranksByTime = false;
+        boolean ranksByBytes = false;
+        for (long i = 0; i < metricCount; i++) {
             if (!options.next()) {
                 throw CommandException.error("METRICS count does not match number of metric types provided");
             }
             if (options.is("CPU")) {
-                requireNotRepeated(byTime, "CPU");
-                byTime = true;
+                requireNotRepeated(ranksByTime, "CPU");
+                ranksByTime = true;
             } else if (options.is("NET")) {
-                requireNotRepeated(byBytes, "NET");
-                byBytes = true;
+                requireNotRepeated(ranksByBytes, "NET");
+                ranksByBytes = true;
             }
         }
-        if (!byTime && !byBytes) {
+        if (!ranksByTime && !ranksByBytes) {
             throw CommandException.error("METRICS no valid metrics passed. Supported: CPU, NET");
         }
-        return new Metrics(byTime, byBytes);
+        return new Metrics(ranksByTime, ranksByBytes);
     }
 
-    private static void requireNotRepeated(boolean given, String metric) {
-        if (given) {
+    private static void requireNotRepeated(boolean isAlreadyGiven, String metric) {
+        if (isAlreadyGiven) {
             throw CommandException.error("METRICS " + metric + " defined more than once");
         }
     }
 
     private BitSet parseSlots(Options options) {
-        if (!state.isClusterEnabled()) {
+        if (!servingState.isClusterEnabled()) {
             throw CommandException.error("SLOTS parameter cannot be used in non-cluster mode");
         }
-        long count = parseLongInRange(options, 1, HashSlot.COUNT, "SLOTS count must be between 1 and 16384");
-        if (!options.hasArgumentsLeft((int) count)) {
+        long slotCount = parseLongInRange(options, 1, HashSlot.COUNT, "SLOTS count must be between 1 and 16384");
+        if (!options.hasArgumentsLeft((int) slotCount)) {
             throw CommandException.error("not enough slot numbers provided");
         }
         var slots = new BitSet(HashSlot.COUNT);
-        for (long i = 0; i < count; i++) {
+        for (long i = 0; i < slotCount; i++) {
             int slot = (int) parseLongInRange(options, 0, HashSlot.COUNT - 1, "Invalid or out of range slot");
             if (slots.get(slot)) {
                 throw CommandException.error("duplicate slot number " + slot);
             }
-            if (!state.slotMap().belongsToOwnShard(slot)) {
+            if (!servingState.slotMap().belongsToOwnShard(slot)) {
                 throw CommandException.error("slot " + slot + " not handled by this node");
             }
             slots.set(slot);
@@ -182,12 +184,12 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with OK, or nil if no search is running.
     void hotkeysStop(Call call) {
-        var last = currentSearch.get();
-        if (last == null || !isRunning(last)) {
+        var latestSearch = currentSearch.get();
+        if (latestSearch == null || !isRunning(latestSearch)) {
             call.reply().nil();
             return;
         }
-        last.stopSearch();
+        latestSearch.stopSearch();
         call.reply().ok();
     }
 
@@ -199,12 +201,12 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with OK; with an error if the search is still running.
     void hotkeysReset(Call call) {
-        var last = currentSearch.get();
-        if (isRunning(last)) {
+        var latestSearch = currentSearch.get();
+        if (isRunning(latestSearch)) {
             throw CommandException.error("hotkey tracking session in progress, stop tracking first");
         }
-        if (last != null && currentSearch.compareAndSet(last, null)) {
-            last.discardRankings();
+        if (latestSearch != null && currentSearch.compareAndSet(latestSearch, null)) {
+            latestSearch.discardRankings();
         }
         call.reply().ok();
     }
@@ -217,76 +219,77 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with an array of one map; nil if there was no search.
     void hotkeysGet(Call call) {
-        var last = currentSearch.get();
+        var latestSearch = currentSearch.get();
         var reply = call.reply();
-        if (last == null) {
+        if (latestSearch == null) {
             reply.nil();
             return;
         }
         reply.array(1);
-        int mark = reply.size();
-        reply.insertMapHeader(mark, writeResultFields(reply, last.results()));
+        int replyStartIndex = reply.size();
+        reply.insertMapHeader(replyStartIndex, writeResultFields(reply, latestSearch.results()));
     }
 
     /// Writes the fields and returns how many.
-    private static int writeResultFields(RespWriter reply, Found found) {
-        var wanted = found.search();
-        int count = 7;
-        writeField(reply, "tracking-active", found.hasEnded() ? 0 : 1);
-        writeField(reply, "sample-ratio", wanted.sampleRatio());
+    private static int writeResultFields(RespWriter reply, Found results) {
+        var searchOptions = results.search();
+        int fieldCount = 7;
+        writeField(reply, "tracking-active", results.hasEnded() ? 0 : 1);
+        writeField(reply, "sample-ratio", searchOptions.sampleRatio());
         reply.bulk("selected-slots");
-        writeSlotRanges(reply, wanted.selectedSlots());
-        if (wanted.selectedSlots() != null) {
-            if (wanted.sampleRatio() > 1) {
+        writeSlotRanges(reply, searchOptions.selectedSlots());
+        if (searchOptions.selectedSlots() != null) {
+            if (searchOptions.sampleRatio() > 1) {
                 writeField(
                         reply,
                         "sampled-commands-selected-slots-us",
-                        toMicros(found.sampledCommandsCost().durationNs()));
-                count++;
+                        toMicros(results.sampledCommandsCost().durationNs()));
+                fieldCount++;
             }
             writeField(
                     reply,
                     "all-commands-selected-slots-us",
-                    toMicros(found.selectedSlotsCost().durationNs()));
-            count++;
+                    toMicros(results.selectedSlotsCost().durationNs()));
+            fieldCount++;
         }
         writeField(
-                reply, "all-commands-all-slots-us", toMicros(found.totalCost().durationNs()));
-        if (wanted.selectedSlots() != null) {
-            if (wanted.sampleRatio() > 1) {
+                reply, "all-commands-all-slots-us", toMicros(results.totalCost().durationNs()));
+        if (searchOptions.selectedSlots() != null) {
+            if (searchOptions.sampleRatio() > 1) {
                 writeField(
                         reply,
                         "net-bytes-sampled-commands-selected-slots",
-                        found.sampledCommandsCost().networkBytes());
-                count++;
+                        results.sampledCommandsCost().networkBytes());
+                fieldCount++;
             }
             writeField(
                     reply,
                     "net-bytes-all-commands-selected-slots",
-                    found.selectedSlotsCost().networkBytes());
-            count++;
+                    results.selectedSlotsCost().networkBytes());
+            fieldCount++;
         }
-        writeField(reply, "net-bytes-all-commands-all-slots", found.totalCost().networkBytes());
-        writeField(reply, "collection-start-time-unix-ms", found.startedAtMs());
-        writeField(reply, "collection-duration-ms", found.durationMs());
-        if (wanted.ranksByTime()) {
-            writeField(reply, "total-cpu-time-user-ms", found.cpuTime().userMs());
-            writeField(reply, "total-cpu-time-sys-ms", found.cpuTime().systemMs());
-            count += 2;
+        writeField(
+                reply, "net-bytes-all-commands-all-slots", results.totalCost().networkBytes());
+        writeField(reply, "collection-start-time-unix-ms", results.startedAtMs());
+        writeField(reply, "collection-duration-ms", results.durationMs());
+        if (searchOptions.ranksByTime()) {
+            writeField(reply, "total-cpu-time-user-ms", results.cpuTime().userMs());
+            writeField(reply, "total-cpu-time-sys-ms", results.cpuTime().systemMs());
+            fieldCount += 2;
         }
-        if (wanted.ranksByBytes()) {
-            writeField(reply, "total-net-bytes", found.totalCost().networkBytes());
-            count++;
+        if (searchOptions.ranksByBytes()) {
+            writeField(reply, "total-net-bytes", results.totalCost().networkBytes());
+            fieldCount++;
         }
-        if (wanted.ranksByTime()) {
-            writeRanking(reply, "by-cpu-time-us", found.topKeysByTime(), 1000);
-            count++;
+        if (searchOptions.ranksByTime()) {
+            writeRanking(reply, "by-cpu-time-us", results.topKeysByTime(), 1000);
+            fieldCount++;
         }
-        if (wanted.ranksByBytes()) {
-            writeRanking(reply, "by-net-bytes", found.topKeysByBytes(), 1);
-            count++;
+        if (searchOptions.ranksByBytes()) {
+            writeRanking(reply, "by-net-bytes", results.topKeysByBytes(), 1);
+            fieldCount++;
         }
-        return count;
+        return fieldCount;
     }
 
     private static long toMicros(long ns) {
@@ -305,31 +308,31 @@ public final class HotKeysCommands implements Family {
             writeSlotRange(reply, 0, HashSlot.COUNT - 1);
             return;
         }
-        int mark = reply.size();
-        int count = 0;
-        int last;
-        for (int first = slots.nextSetBit(0); first >= 0; first = slots.nextSetBit(last + 1)) {
-            last = slots.nextClearBit(first) - 1;
-            writeSlotRange(reply, first, last);
-            count++;
+        int replyStartIndex = reply.size();
+        int rangeCount = 0;
+        int lastSlot;
+        for (int firstSlot = slots.nextSetBit(0); firstSlot >= 0; firstSlot = slots.nextSetBit(lastSlot + 1)) {
+            lastSlot = slots.nextClearBit(firstSlot) - 1;
+            writeSlotRange(reply, firstSlot, lastSlot);
+            rangeCount++;
         }
-        reply.insertArrayHeader(mark, count);
+        reply.insertArrayHeader(replyStartIndex, rangeCount);
     }
 
-    private static void writeSlotRange(RespWriter reply, int first, int last) {
-        reply.array(first == last ? 1 : 2);
-        reply.integer(first);
-        if (first != last) {
-            reply.integer(last);
+    private static void writeSlotRange(RespWriter reply, int firstSlot, int lastSlot) {
+        reply.array(firstSlot == lastSlot ? 1 : 2);
+        reply.integer(firstSlot);
+        if (firstSlot != lastSlot) {
+            reply.integer(lastSlot);
         }
     }
 
-    private static void writeRanking(RespWriter reply, String name, List<Ranked> keys, long divisor) {
+    private static void writeRanking(RespWriter reply, String name, List<Ranked> keys, long costDivisor) {
         reply.bulk(name);
         reply.array(keys.size() * 2);
-        for (var each : keys) {
-            reply.bulk(each.key);
-            reply.integer(each.totalNsOrBytes / divisor);
+        for (var rankedKey : keys) {
+            reply.bulk(rankedKey.key);
+            reply.integer(rankedKey.totalNsOrBytes / costDivisor);
         }
     }
 

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// The fields of INFO as metrics with the names and labels that redis_exporter gives them, so that dashboards and
 /// alerts made for Redis work. INFO is read once for each scrape.
 public final class InfoMetrics implements MultiCollector {
-    /// @param field the name of the INFO field
-    private record Metric(String field, String name, String help) {}
+    /// @param infoField the name of the INFO field
+    private record Metric(String infoField, String prometheusName, String help) {}
 
-    private static final List<Metric> METRICS = List.of(
+    private static final List<Metric> METRICS_FROM_INFO_FIELDS = List.of(
             new Metric("uptime_in_seconds", "redis_uptime_in_seconds", "Seconds since the start."),
             new Metric("process_id", "redis_process_id", "Process id."),
             new Metric("connected_clients", "redis_connected_clients", "Connections of clients."),
@@ -171,23 +171,23 @@ public final class InfoMetrics implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        var fields = new HashMap<String, String>();
+        var infoFields = new HashMap<String, String>();
         infoLines.get().filter(line -> line.indexOf(':') > 0).forEach(line -> {
             // A script can put a colon into the code of an error.
-            int colon = line.startsWith(ERROR_FIELD_PREFIX) ? line.lastIndexOf(':') : line.indexOf(':');
-            fields.put(line.substring(0, colon), line.substring(colon + 1));
+            int colonIndex = line.startsWith(ERROR_FIELD_PREFIX) ? line.lastIndexOf(':') : line.indexOf(':');
+            infoFields.put(line.substring(0, colonIndex), line.substring(colonIndex + 1));
         });
         var scrape = new Scrape();
-        scrape.add("redis_up", "Whether the server answers.", true);
-        scrape.add(
+        scrape.addSample("redis_up", "Whether the server answers.", true);
+        scrape.addSample(
                 "redis_instance_info",
                 "Version, role and system of the server, as labels.",
                 true,
-                instanceInfoLabels(fields));
-        addMetricsFromFields(scrape, METRICS, fields);
-        addMasterLinkMetrics(scrape, fields);
-        addStartTime(scrape, fields);
-        fields.forEach((field, value) -> {
+                instanceInfoLabels(infoFields));
+        addMetricsFromFields(scrape, METRICS_FROM_INFO_FIELDS, infoFields);
+        addMasterLinkMetrics(scrape, infoFields);
+        addStartTime(scrape, infoFields);
+        infoFields.forEach((field, value) -> {
             if (DATABASE_FIELD_PATTERN.matcher(field).matches()) {
                 addDatabaseMetrics(scrape, field, parseKeyValuePairs(value));
             } else if (REPLICA_FIELD_PATTERN.matcher(field).matches()) {
@@ -197,7 +197,7 @@ public final class InfoMetrics implements MultiCollector {
             } else if (field.startsWith(LATENCY_FIELD_PREFIX)) {
                 addLatencyMetrics(scrape, field.substring(LATENCY_FIELD_PREFIX.length()), parseKeyValuePairs(value));
             } else if (field.startsWith(ERROR_FIELD_PREFIX)) {
-                scrape.add(
+                scrape.addSample(
                         "redis_errors_total",
                         "Error replies by their first word.",
                         parseMetricValue(parseKeyValuePairs(value).get("count")),
@@ -205,33 +205,33 @@ public final class InfoMetrics implements MultiCollector {
                         field.substring(ERROR_FIELD_PREFIX.length()));
             }
         });
-        return scrape.snapshots();
+        return scrape.toMetricSnapshots();
     }
 
     private static void addMetricsFromFields(
-            Scrape scrape, List<Metric> metrics, Map<String, String> fields, String... labels) {
+            Scrape scrape, List<Metric> metrics, Map<String, String> infoFields, String... labelNamesAndValues) {
         for (var metric : metrics) {
-            var value = fields.get(metric.field);
+            var value = infoFields.get(metric.infoField);
             if (value != null) {
-                scrape.add(metric.name, metric.help, parseMetricValue(value), labels);
+                scrape.addSample(metric.prometheusName, metric.help, parseMetricValue(value), labelNamesAndValues);
             }
         }
     }
 
-    private static String[] instanceInfoLabels(Map<String, String> fields) {
+    private static String[] instanceInfoLabels(Map<String, String> infoFields) {
         return INSTANCE_INFO_FIELDS.stream()
-                .flatMap(field -> List.of(field, fields.getOrDefault(field, "")).stream())
+                .flatMap(field -> List.of(field, infoFields.getOrDefault(field, "")).stream())
                 .toArray(String[]::new);
     }
 
-    private static void addMasterLinkMetrics(Scrape scrape, Map<String, String> fields) {
-        var host = fields.get("master_host");
-        var port = fields.get("master_port");
+    private static void addMasterLinkMetrics(Scrape scrape, Map<String, String> infoFields) {
+        var host = infoFields.get("master_host");
+        var port = infoFields.get("master_port");
         if (host == null || port == null) {
             return;
         }
-        addMetricsFromFields(scrape, MASTER_LINK_METRICS, fields, "master_host", host, "master_port", port);
-        scrape.add(
+        addMetricsFromFields(scrape, MASTER_LINK_METRICS, infoFields, "master_host", host, "master_port", port);
+        scrape.addSample(
                 "redis_slave_info",
                 "The master of this replica.",
                 true,
@@ -240,75 +240,80 @@ public final class InfoMetrics implements MultiCollector {
                 "master_port",
                 port,
                 "read_only",
-                fields.getOrDefault("slave_read_only", ""));
+                infoFields.getOrDefault("slave_read_only", ""));
     }
 
-    private static void addStartTime(Scrape scrape, Map<String, String> fields) {
-        double now = Math.floor(parseMetricValue(fields.get("server_time_usec")) / 1e6);
-        scrape.add(
+    private static void addStartTime(Scrape scrape, Map<String, String> infoFields) {
+        double nowSeconds = Math.floor(parseMetricValue(infoFields.get("server_time_usec")) / 1e6);
+        scrape.addSample(
                 "redis_start_time_seconds",
                 "When the server was started, in seconds since 1970.",
-                now - parseMetricValue(fields.get("uptime_in_seconds")));
+                nowSeconds - parseMetricValue(infoFields.get("uptime_in_seconds")));
     }
 
-    private static void addDatabaseMetrics(Scrape scrape, String name, Map<String, String> parts) {
-        scrape.add("redis_db_keys", "Keys of a database.", parseMetricValue(parts.get("keys")), "db", name);
-        scrape.add(
+    private static void addDatabaseMetrics(Scrape scrape, String databaseName, Map<String, String> databaseStats) {
+        scrape.addSample(
+                "redis_db_keys",
+                "Keys of a database.",
+                parseMetricValue(databaseStats.get("keys")),
+                "db",
+                databaseName);
+        scrape.addSample(
                 "redis_db_keys_expiring",
                 "Keys with a time to live.",
-                parseMetricValue(parts.get("expires")),
+                parseMetricValue(databaseStats.get("expires")),
                 "db",
-                name);
+                databaseName);
     }
 
-    private static void addReplicaMetrics(Scrape scrape, Map<String, String> parts) {
+    private static void addReplicaMetrics(Scrape scrape, Map<String, String> replicaStats) {
         var labels = new String[] {
             "slave_ip",
-            parts.getOrDefault("ip", ""),
+            replicaStats.getOrDefault("ip", ""),
             "slave_port",
-            parts.getOrDefault("port", ""),
+            replicaStats.getOrDefault("port", ""),
             "slave_state",
-            parts.getOrDefault("state", "")
+            replicaStats.getOrDefault("state", "")
         };
-        scrape.add(
+        scrape.addSample(
                 "redis_connected_slave_offset_bytes",
                 "Position that a replica has acknowledged.",
-                parseMetricValue(parts.get("offset")),
+                parseMetricValue(replicaStats.get("offset")),
                 labels);
-        scrape.add(
+        scrape.addSample(
                 "redis_connected_slave_lag_seconds",
                 "Seconds since a replica last acknowledged.",
-                parseMetricValue(parts.get("lag")),
+                parseMetricValue(replicaStats.get("lag")),
                 labels);
     }
 
-    private static void addCommandMetrics(Scrape scrape, String name, Map<String, String> parts) {
-        double calls = parseMetricValue(parts.get("calls"));
-        double us = parseMetricValue(parts.get("usec"));
-        scrape.add("redis_commands_total", "Calls of a command.", calls, "cmd", name);
-        scrape.add(
+    private static void addCommandMetrics(Scrape scrape, String commandName, Map<String, String> commandStats) {
+        double calls = parseMetricValue(commandStats.get("calls"));
+        double totalUs = parseMetricValue(commandStats.get("usec"));
+        scrape.addSample("redis_commands_total", "Calls of a command.", calls, "cmd", commandName);
+        scrape.addSample(
                 "redis_commands_duration_seconds_total",
                 "Total time of a command's calls in seconds.",
-                us / 1e6,
+                totalUs / 1e6,
                 "cmd",
-                name);
-        scrape.add(
+                commandName);
+        scrape.addSample(
                 "redis_commands_rejected_calls_total",
                 "Calls refused before they ran.",
-                parseMetricValue(parts.get("rejected_calls")),
+                parseMetricValue(commandStats.get("rejected_calls")),
                 "cmd",
-                name);
-        scrape.add(
+                commandName);
+        scrape.addSample(
                 "redis_commands_failed_calls_total",
                 "Calls that ended with an error.",
-                parseMetricValue(parts.get("failed_calls")),
+                parseMetricValue(commandStats.get("failed_calls")),
                 "cmd",
-                name);
+                commandName);
     }
 
     /// The exporter writes quantiles in per cent: `quantile="99.9"`.
-    private static void addLatencyMetrics(Scrape scrape, String command, Map<String, String> parts) {
-        parts.forEach((percentile, us) -> scrape.add(
+    private static void addLatencyMetrics(Scrape scrape, String command, Map<String, String> usByPercentile) {
+        usByPercentile.forEach((percentile, us) -> scrape.addSample(
                 "redis_latency_percentiles_usec",
                 "Percentiles of a command's duration, in microseconds.",
                 parseMetricValue(us),
@@ -320,14 +325,14 @@ public final class InfoMetrics implements MultiCollector {
 
     /// Parses `a=1,b=2`.
     private static Map<String, String> parseKeyValuePairs(String value) {
-        var parts = new HashMap<String, String>();
+        var valuesByName = new HashMap<String, String>();
         Arrays.stream(value.split(",", -1)).forEach(part -> {
-            int equals = part.indexOf('=');
-            if (equals > 0) {
-                parts.put(part.substring(0, equals), part.substring(equals + 1));
+            int equalsIndex = part.indexOf('=');
+            if (equalsIndex > 0) {
+                valuesByName.put(part.substring(0, equalsIndex), part.substring(equalsIndex + 1));
             }
         });
-        return parts;
+        return valuesByName;
     }
 
     private static double parseMetricValue(@Nullable String value) {

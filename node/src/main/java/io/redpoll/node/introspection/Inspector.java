@@ -18,12 +18,12 @@ final class Inspector {
     }
 
     /// Calls a function with the key's slot locked. The key need not exist.
-    synchronized <T> T withSlotLocked(int database, Slice key, long nowMs, Function<Access, T> function) {
-        var access = readAccess();
+    synchronized <T> T withSlotLocked(int database, Slice key, long nowMs, Function<Access, T> inspection) {
+        var access = openAccessIfNeeded();
         keyspace.locks().lock(key.slot());
         try {
             access.beginCommand(database, nowMs);
-            return function.apply(access);
+            return inspection.apply(access);
         } finally {
             keyspace.locks().unlock(key.slot());
         }
@@ -41,17 +41,17 @@ final class Inspector {
 
     /// The digest of all data at one moment: all other commands wait.
     String digestOfAllData() {
-        var all = new Digest.OfAll();
+        var datasetDigest = new Digest.OfAll();
         keyspace.locks().lockAll();
         try {
-            keyspace.exportAllLocked(all, () -> {});
+            keyspace.exportAllLocked(datasetDigest, () -> {});
         } finally {
             keyspace.locks().unlockAll();
         }
-        return all.toString();
+        return datasetDigest.toString();
     }
 
-    private Access readAccess() {
+    private Access openAccessIfNeeded() {
         var access = readAccess;
         if (access == null) {
             access = keyspace.openAccess();

@@ -29,14 +29,15 @@ import java.util.function.Supplier;
 public final class LatencyCommands implements Family {
     private static final int GRAPH_COLUMNS = 80;
 
-    private final LatencyEvents events;
+    private final LatencyEvents latencyEvents;
     private final Counters counters;
     private final Clock clock;
     private final Supplier<CommandTable> commandTable;
 
     /// @param commandTable supplies the table of all commands
-    public LatencyCommands(LatencyEvents events, Counters counters, Clock clock, Supplier<CommandTable> commandTable) {
-        this.events = events;
+    public LatencyCommands(
+            LatencyEvents latencyEvents, Counters counters, Clock clock, Supplier<CommandTable> commandTable) {
+        this.latencyEvents = latencyEvents;
         this.counters = counters;
         this.clock = clock;
         this.commandTable = commandTable;
@@ -61,10 +62,10 @@ public final class LatencyCommands implements Family {
     /// Replies with an array that has, for each kind of event, its name, the time and duration of the latest one, and
     /// the longest duration.
     void latencyLatest(Call call) {
-        var all = events.allSeries();
+        var allSeries = latencyEvents.allSeries();
         var reply = call.reply();
-        reply.array(all.size());
-        for (var series : all) {
+        reply.array(allSeries.size());
+        for (var series : allSeries) {
             reply.array(4);
             reply.bulk(series.eventName());
             reply.integer(series.latestSample().timestampSeconds());
@@ -81,7 +82,7 @@ public final class LatencyCommands implements Family {
 
     /// Replies with an array of pairs: the time, and the duration in milliseconds.
     void latencyHistory(Call call) {
-        var series = events.findSeries(call.at(2).toString());
+        var series = latencyEvents.findSeries(call.at(2).toString());
         List<Sample> samples = series == null ? List.of() : series.samples();
         var reply = call.reply();
         reply.array(samples.size());
@@ -100,11 +101,11 @@ public final class LatencyCommands implements Family {
 
     /// Replies with the number of kinds of events that were reset.
     void latencyReset(Call call) {
-        int count = call.count() == 2 ? events.clearAllSeries() : 0;
+        int clearedSeriesCount = call.count() == 2 ? latencyEvents.clearAllSeries() : 0;
         for (int i = 2; i < call.count(); i++) {
-            count += events.clearSeries(call.at(i).toString());
+            clearedSeriesCount += latencyEvents.clearSeries(call.at(i).toString());
         }
-        call.reply().integer(count);
+        call.reply().integer(clearedSeriesCount);
     }
 
     final Command latencyGraph = runs("latency|graph event", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -115,12 +116,12 @@ public final class LatencyCommands implements Family {
 
     /// Replies with text; with an error if there is no such event.
     void latencyGraph(Call call) {
-        var series = events.findSeries(call.at(2).toString());
+        var series = latencyEvents.findSeries(call.at(2).toString());
         if (series == null) {
             throw CommandException.error("No samples available for event '" + call.at(2) + "'");
         }
         var samples = series.samples();
-        var text = new StringBuilder(series.eventName())
+        var graph = new StringBuilder(series.eventName())
                 .append(" - high ")
                 .append(samples.stream().mapToLong(Sample::durationMs).max().orElse(0))
                 .append(" ms, low ")
@@ -130,8 +131,8 @@ public final class LatencyCommands implements Family {
                 .append(" ms)\n")
                 .append("-".repeat(GRAPH_COLUMNS))
                 .append('\n');
-        Sparkline.draw(samples, clock.nowMs() / 1000, text);
-        call.reply().verbatim("txt", text.toString());
+        Sparkline.draw(samples, clock.nowMs() / 1000, graph);
+        call.reply().verbatim("txt", graph.toString());
     }
 
     final Command latencyDoctor = runs("latency|doctor", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -142,7 +143,7 @@ public final class LatencyCommands implements Family {
 
     /// Replies with text.
     void latencyDoctor(Call call) {
-        call.reply().verbatim("txt", LatencyDoctor.report(events, clock.nowMs() / 1000));
+        call.reply().verbatim("txt", LatencyDoctor.report(latencyEvents, clock.nowMs() / 1000));
     }
 
     final Command latencyHistogram = runs("latency|histogram [command [command ...]]", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -155,47 +156,47 @@ public final class LatencyCommands implements Family {
     /// most 1, 2, 4, 8… microseconds. Unknown command names are skipped; a container command stands for all its
     /// subcommands.
     void latencyHistogram(Call call) {
-        var known = commandTable.get();
-        Set<Command> asked = new LinkedHashSet<>();
+        var table = commandTable.get();
+        Set<Command> requestedCommands = new LinkedHashSet<>();
         if (call.count() == 2) {
-            asked.addAll(known.allCommands());
+            requestedCommands.addAll(table.allCommands());
         }
         for (int i = 2; i < call.count(); i++) {
-            var command = known.find(call.at(i).toString());
+            var command = table.find(call.at(i).toString());
             if (command != null) {
-                asked.add(command);
-                asked.addAll(command.subcommands());
+                requestedCommands.add(command);
+                requestedCommands.addAll(command.subcommands());
             }
         }
         var reply = call.reply();
-        int mark = reply.size();
-        int found = 0;
-        var latency = new LatencyHistogram();
-        for (var command : asked) {
-            latency.clear();
-            counters.collectLatencies(command.id(), latency);
-            if (latency.totalCount() > 0) {
+        int replyStart = reply.size();
+        int histogramCount = 0;
+        var histogram = new LatencyHistogram();
+        for (var command : requestedCommands) {
+            histogram.clear();
+            counters.collectLatencies(command.id(), histogram);
+            if (histogram.totalCount() > 0) {
                 reply.bulk(command.name);
-                replyHistogram(latency, call);
-                found++;
+                replyHistogram(histogram, call);
+                histogramCount++;
             }
         }
-        reply.insertMapHeader(mark, found);
+        reply.insertMapHeader(replyStart, histogramCount);
     }
 
-    private static void replyHistogram(LatencyHistogram latency, Call call) {
+    private static void replyHistogram(LatencyHistogram histogram, Call call) {
         var reply = call.reply();
-        var levels = new ArrayList<Long>();
-        latency.forEachCumulativeBucket((us, count) -> {
-            levels.add(us);
-            levels.add(count);
+        var bucketLimitsAndCounts = new ArrayList<Long>();
+        histogram.forEachCumulativeBucket((us, count) -> {
+            bucketLimitsAndCounts.add(us);
+            bucketLimitsAndCounts.add(count);
         });
         reply.map(2);
         reply.bulk("calls");
-        reply.integer(latency.totalCount());
+        reply.integer(histogram.totalCount());
         reply.bulk("histogram_usec");
-        reply.map(levels.size() / 2);
-        levels.forEach(reply::integer);
+        reply.map(bucketLimitsAndCounts.size() / 2);
+        bucketLimitsAndCounts.forEach(reply::integer);
     }
 
     final Command latencyHelp = runs("latency|help", LOADING, STALE)

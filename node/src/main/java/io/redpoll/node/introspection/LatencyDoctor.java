@@ -31,20 +31,20 @@ final class LatencyDoctor {
             return "Latency events are not recorded. To record all events above a threshold, use CONFIG SET"
                     + " latency-monitor-threshold <milliseconds>.\n";
         }
-        var all = events.allSeries();
-        if (all.isEmpty()) {
+        var allSeries = events.allSeries();
+        if (allSeries.isEmpty()) {
             return "No latency event was recorded: nothing took " + events.thresholdMs() + " ms or longer.\n";
         }
         var report = new StringBuilder("Events that took at least " + events.thresholdMs() + " ms:\n\n");
-        int number = 1;
-        for (var series : all) {
-            report.append(number++)
+        int itemNumber = 1;
+        for (var series : allSeries) {
+            report.append(itemNumber++)
                     .append(". ")
                     .append(describeSeries(series, nowSeconds))
                     .append('\n');
         }
         report.append('\n');
-        for (var series : all) {
+        for (var series : allSeries) {
             var advice = ADVICE_BY_EVENT.get(series.eventName());
             if (advice != null) {
                 report.append("- ")
@@ -59,21 +59,21 @@ final class LatencyDoctor {
 
     private static String describeSeries(Series series, long nowSeconds) {
         var samples = series.samples();
-        double mean = samples.stream().mapToLong(Sample::durationMs).average().orElse(0);
-        double deviation = samples.stream()
-                .mapToDouble(sample -> Math.abs(sample.durationMs() - mean))
+        double meanMs = samples.stream().mapToLong(Sample::durationMs).average().orElse(0);
+        double meanDeviationMs = samples.stream()
+                .mapToDouble(sample -> Math.abs(sample.durationMs() - meanMs))
                 .average()
                 .orElse(0);
-        long period = Math.max(1, nowSeconds - samples.getFirst().timestampSeconds());
+        long observedSeconds = Math.max(1, nowSeconds - samples.getFirst().timestampSeconds());
         return String.format(
                 Locale.ROOT,
                 "%s: %d latency spikes (average %.0f ms, mean deviation %.0f ms, period %.2f sec)."
                         + " Worst all time event %d ms.",
                 series.eventName(),
                 samples.size(),
-                mean,
-                deviation,
-                period / (double) samples.size(),
+                meanMs,
+                meanDeviationMs,
+                observedSeconds / (double) samples.size(),
                 series.allTimeMaxMs());
     }
 }

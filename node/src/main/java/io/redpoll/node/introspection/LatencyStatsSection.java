@@ -14,14 +14,14 @@ import java.util.stream.Collectors;
 public final class LatencyStatsSection implements InfoSection {
     private final Supplier<CommandTable> commandTable;
     private final Counters counters;
-    private final Supplier<MonitoringConfig> settings;
+    private final Supplier<MonitoringConfig> monitoringConfig;
 
     /// @param commandTable supplies the command table, which is complete by the time INFO is called
     public LatencyStatsSection(
-            Supplier<CommandTable> commandTable, Counters counters, Supplier<MonitoringConfig> settings) {
+            Supplier<CommandTable> commandTable, Counters counters, Supplier<MonitoringConfig> monitoringConfig) {
         this.commandTable = commandTable;
         this.counters = counters;
-        this.settings = settings;
+        this.monitoringConfig = monitoringConfig;
     }
 
     @Override
@@ -36,24 +36,24 @@ public final class LatencyStatsSection implements InfoSection {
 
     @Override
     public void writeFields(InfoLines to) {
-        var config = settings.get();
+        var config = monitoringConfig.get();
         if (!config.tracksCommandLatency()) {
             return;
         }
-        var latency = new LatencyHistogram();
+        var histogram = new LatencyHistogram();
         for (var command : commandTable.get().allCommands()) {
-            latency.clear();
-            counters.collectLatencies(command.id(), latency);
-            if (latency.totalCount() > 0) {
-                to.addField("latency_percentiles_usec_" + command.name, formatPercentiles(latency, config));
+            histogram.clear();
+            counters.collectLatencies(command.id(), histogram);
+            if (histogram.totalCount() > 0) {
+                to.addField("latency_percentiles_usec_" + command.name, formatPercentiles(histogram, config));
             }
         }
     }
 
-    private static String formatPercentiles(LatencyHistogram latency, MonitoringConfig config) {
+    private static String formatPercentiles(LatencyHistogram histogram, MonitoringConfig config) {
         return config.latencyPercentiles().stream()
                 .map(percent -> String.format(
-                        Locale.ROOT, "p%s=%.3f", formatPercent(percent), latency.percentileNs(percent) / 1000.0))
+                        Locale.ROOT, "p%s=%.3f", formatPercent(percent), histogram.percentileNs(percent) / 1000.0))
                 .collect(Collectors.joining(","));
     }
 

@@ -22,7 +22,7 @@ import java.util.Map;
 /// MEMORY: how memory is used.
 public final class MemoryCommands implements Family {
     private static final long MIB = 1 << 20;
-    private static final long SAMPLES_DEFAULT = 5;
+    private static final long SAMPLED_ELEMENTS_DEFAULT = 5;
 
     private final MemoryFacts memoryFacts;
     private final Keyspace keyspace;
@@ -53,19 +53,20 @@ public final class MemoryCommands implements Family {
     /// Replies with the allocated bytes, including those of the table's entry; nil if there is no key. For a
     /// collection, the size is estimated from five elements, or as many as SAMPLES says; 0 for all.
     void memoryUsage(Call call) {
-        long samples = SAMPLES_DEFAULT;
+        long sampledElementCount = SAMPLED_ELEMENTS_DEFAULT;
         var options = call.optionsFrom(3);
         while (options.next()) {
             if (!options.is("SAMPLES") || !options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
-            samples = options.nextLong();
-            if (samples < 0) {
+            sampledElementCount = options.nextLong();
+            if (sampledElementCount < 0) {
                 throw SYNTAX;
             }
         }
-        call.expectWork(samples == 0 ? Long.MAX_VALUE : samples);
-        long bytes = call.keys().memoryUsageBytes(call.at(2), samples == 0 ? Long.MAX_VALUE : samples);
+        call.expectWork(sampledElementCount == 0 ? Long.MAX_VALUE : sampledElementCount);
+        long bytes = call.keys()
+                .memoryUsageBytes(call.at(2), sampledElementCount == 0 ? Long.MAX_VALUE : sampledElementCount);
         if (bytes < 0) {
             call.reply().nil();
         } else {
@@ -81,25 +82,25 @@ public final class MemoryCommands implements Family {
 
     /// Replies with a map with Redis's names. Each database that has keys is an entry with a map of its own.
     void memoryStats(Call call) {
-        var now = memoryFacts.currentUsage();
-        var statsBeforeDatabases = new LinkedHashMap<String, Number>();
-        statsBeforeDatabases.put("peak.allocated", now.peakBytes());
-        statsBeforeDatabases.put("total.allocated", now.usedBytes());
-        statsBeforeDatabases.put("startup.allocated", now.startupBytes());
-        statsBeforeDatabases.put("replication.backlog", now.backlogBytes());
-        statsBeforeDatabases.put("clients.slaves", 0L);
-        statsBeforeDatabases.put("clients.normal", now.clientBufferBytes());
-        statsBeforeDatabases.put("cluster.links", 0L);
-        statsBeforeDatabases.put("aof.buffer", now.aofPendingBytes());
-        statsBeforeDatabases.put("lua.caches", 0L);
-        statsBeforeDatabases.put("functions.caches", 0L);
-        var statsAfterDatabases = totalStats(now);
+        var usage = memoryFacts.currentUsage();
+        var leadingStats = new LinkedHashMap<String, Number>();
+        leadingStats.put("peak.allocated", usage.peakBytes());
+        leadingStats.put("total.allocated", usage.usedBytes());
+        leadingStats.put("startup.allocated", usage.startupBytes());
+        leadingStats.put("replication.backlog", usage.backlogBytes());
+        leadingStats.put("clients.slaves", 0L);
+        leadingStats.put("clients.normal", usage.clientBufferBytes());
+        leadingStats.put("cluster.links", 0L);
+        leadingStats.put("aof.buffer", usage.aofPendingBytes());
+        leadingStats.put("lua.caches", 0L);
+        leadingStats.put("functions.caches", 0L);
+        var trailingStats = totalStats(usage);
         int replyStart = call.reply().size();
-        replyStats(statsBeforeDatabases, call);
-        int databases = 0; // counted as they are written, because other threads may empty them
+        replyStats(leadingStats, call);
+        int nonEmptyDatabaseCount = 0; // counted as they are written, because other threads may empty them
         for (int db = 0; db < keyspace.databaseCount(); db++) {
             if (keyspace.keyCount(db) > 0) {
-                databases++;
+                nonEmptyDatabaseCount++;
                 call.reply().bulk("db." + db);
                 call.reply().map(3);
                 replyStats(Map.of("overhead.hashtable.main", keyspace.tableBytes(db)), call);
@@ -107,34 +108,36 @@ public final class MemoryCommands implements Family {
                 replyStats(Map.of("overhead.hashtable.slot-to-keys", 0L), call);
             }
         }
-        replyStats(statsAfterDatabases, call);
-        call.reply().insertMapHeader(replyStart, statsBeforeDatabases.size() + databases + statsAfterDatabases.size());
+        replyStats(trailingStats, call);
+        call.reply().insertMapHeader(replyStart, leadingStats.size() + nonEmptyDatabaseCount + trailingStats.size());
     }
 
-    private static Map<String, Number> totalStats(MemoryFacts.Now now) {
+    private static Map<String, Number> totalStats(MemoryFacts.Now usage) {
         var totals = new LinkedHashMap<String, Number>();
-        totals.put("overhead.total", now.overheadBytes());
-        totals.put("keys.count", now.keyCount());
-        totals.put("keys.bytes-per-key", now.keyCount() == 0 ? 0 : now.usedSinceStartupBytes() / now.keyCount());
-        totals.put("dataset.bytes", now.datasetBytes());
-        totals.put("dataset.percentage", now.datasetBytes() * 100.0 / now.usedSinceStartupBytes());
-        totals.put("peak.percentage", 100 * MemorySection.ratio(now.usedBytes(), now.peakBytes()));
-        totals.put("allocator.allocated", now.usedBytes());
-        totals.put("allocator.active", now.allocatorReservedBytes());
-        totals.put("allocator.resident", now.allocatorReservedBytes());
-        totals.put("allocator-fragmentation.ratio", MemorySection.ratio(now.allocatorReservedBytes(), now.usedBytes()));
-        totals.put("allocator-fragmentation.bytes", now.allocatorReservedBytes() - now.usedBytes());
+        totals.put("overhead.total", usage.overheadBytes());
+        totals.put("keys.count", usage.keyCount());
+        totals.put("keys.bytes-per-key", usage.keyCount() == 0 ? 0 : usage.bytesAboveStartupUsage() / usage.keyCount());
+        totals.put("dataset.bytes", usage.datasetBytes());
+        totals.put("dataset.percentage", usage.datasetBytes() * 100.0 / usage.bytesAboveStartupUsage());
+        totals.put("peak.percentage", 100 * MemorySection.ratio(usage.usedBytes(), usage.peakBytes()));
+        totals.put("allocator.allocated", usage.usedBytes());
+        totals.put("allocator.active", usage.allocatorReservedBytes());
+        totals.put("allocator.resident", usage.allocatorReservedBytes());
+        totals.put(
+                "allocator-fragmentation.ratio",
+                MemorySection.ratio(usage.allocatorReservedBytes(), usage.usedBytes()));
+        totals.put("allocator-fragmentation.bytes", usage.allocatorReservedBytes() - usage.usedBytes());
         totals.put("allocator-rss.ratio", 1.0);
         totals.put("allocator-rss.bytes", 0L);
-        totals.put("rss-overhead.ratio", MemorySection.ratio(now.residentBytes(), now.allocatorReservedBytes()));
-        totals.put("rss-overhead.bytes", now.residentBytes() - now.allocatorReservedBytes());
-        totals.put("fragmentation", MemorySection.ratio(now.allocatorReservedBytes(), now.usedBytes()));
-        totals.put("fragmentation.bytes", now.allocatorReservedBytes() - now.usedBytes());
+        totals.put("rss-overhead.ratio", MemorySection.ratio(usage.residentBytes(), usage.allocatorReservedBytes()));
+        totals.put("rss-overhead.bytes", usage.residentBytes() - usage.allocatorReservedBytes());
+        totals.put("fragmentation", MemorySection.ratio(usage.allocatorReservedBytes(), usage.usedBytes()));
+        totals.put("fragmentation.bytes", usage.allocatorReservedBytes() - usage.usedBytes());
         return totals;
     }
 
-    private static void replyStats(Map<String, Number> facts, Call call) {
-        facts.forEach((name, value) -> {
+    private static void replyStats(Map<String, Number> statsByName, Call call) {
+        statsByName.forEach((name, value) -> {
             call.reply().bulk(name);
             if (value instanceof Double real) {
                 call.reply().real(real == Math.rint(real) ? Long.toString(real.longValue()) : Double.toString(real));
@@ -152,32 +155,32 @@ public final class MemoryCommands implements Family {
 
     /// Replies with text.
     void memoryDoctor(Call call) {
-        var now = memoryFacts.currentUsage();
+        var usage = memoryFacts.currentUsage();
         var report = new StringBuilder();
-        if (now.usedBytes() < 5 * MIB) {
+        if (usage.usedBytes() < 5 * MIB) {
             report.append("There is too little data to say anything about it.\n");
         } else {
-            if (now.peakBytes() > now.usedBytes() * 1.5) {
+            if (usage.peakBytes() > usage.usedBytes() * 1.5) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Peak: at most %,d bytes were in use, now %,d are. Empty memory goes back to the system by"
                                 + " regions.\n",
-                        now.peakBytes(),
-                        now.usedBytes()));
+                        usage.peakBytes(),
+                        usage.usedBytes()));
             }
-            if (now.allocatorReservedBytes() > now.usedBytes() * 1.4
-                    && now.allocatorReservedBytes() - now.usedBytes() > 10 * MIB) {
+            if (usage.allocatorReservedBytes() > usage.usedBytes() * 1.4
+                    && usage.allocatorReservedBytes() - usage.usedBytes() > 10 * MIB) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Fragmentation: the allocator holds %,d bytes for %,d in use.\n",
-                        now.allocatorReservedBytes(),
-                        now.usedBytes()));
+                        usage.allocatorReservedBytes(),
+                        usage.usedBytes()));
             }
-            if (now.clientBufferBytes() > now.usedBytes() / 10) {
+            if (usage.clientBufferBytes() > usage.usedBytes() / 10) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Clients: %,d bytes wait in buffers; CLIENT LIST shows whose.\n",
-                        now.clientBufferBytes()));
+                        usage.clientBufferBytes()));
             }
             if (report.isEmpty()) {
                 report.append("Nothing about the memory is remarkable.\n");
@@ -194,12 +197,12 @@ public final class MemoryCommands implements Family {
 
     /// Replies with text.
     void memoryMallocStats(Call call) {
-        var now = memoryFacts.currentUsage();
+        var usage = memoryFacts.currentUsage();
         call.reply()
                 .verbatim(
                         "txt",
                         "Allocated: %d\nHeld from the system: %d\nHeap of the program: %d\n"
-                                .formatted(now.usedBytes(), now.allocatorReservedBytes(), now.heapBytes()));
+                                .formatted(usage.usedBytes(), usage.allocatorReservedBytes(), usage.heapBytes()));
     }
 
     final Command memoryPurge = runs("memory|purge")

@@ -22,19 +22,19 @@ public final class MemoryFacts {
     private final Keyspace keyspace;
     private final Sessions sessions;
     private final Journal journal;
-    private final AtomicLong peakBytes = new AtomicLong();
-    private final long startupBytes;
+    private final AtomicLong peakUsedBytes = new AtomicLong();
+    private final long usedBytesAtStartup;
 
     public MemoryFacts(Keyspace keyspace, Sessions sessions, Journal journal) {
         this.keyspace = keyspace;
         this.sessions = sessions;
         this.journal = journal;
-        this.startupBytes = keyspace.usedMemory();
+        this.usedBytesAtStartup = keyspace.usedMemory();
     }
 
     /// Updates the peak of used memory. Called periodically.
     public void updatePeak() {
-        peakBytes.accumulateAndGet(keyspace.usedMemory(), Math::max);
+        peakUsedBytes.accumulateAndGet(keyspace.usedMemory(), Math::max);
     }
 
     /// The current values in bytes, and what Redis derives from them (object.c, getMemoryOverheadData).
@@ -74,28 +74,29 @@ public final class MemoryFacts {
             return usedBytes - overheadBytes();
         }
 
-        long usedSinceStartupBytes() {
+        long bytesAboveStartupUsage() {
             return Math.max(1, usedBytes - startupBytes);
         }
     }
 
     Now currentUsage() {
-        long used = keyspace.usedMemory();
-        long clients = 0;
+        long usedBytes = keyspace.usedMemory();
+        long clientBufferBytes = 0;
         for (var session : sessions.all()) {
-            clients += session.connection().inputBytes() + session.connection().outputBytes();
+            clientBufferBytes +=
+                    session.connection().inputBytes() + session.connection().outputBytes();
         }
-        long keys = 0;
-        long tables = 0;
+        long keyCount = 0;
+        long hashTableBytes = 0;
         for (int db = 0; db < keyspace.databaseCount(); db++) {
-            keys += keyspace.keyCount(db);
-            tables += keyspace.tableBytes(db);
+            keyCount += keyspace.keyCount(db);
+            hashTableBytes += keyspace.tableBytes(db);
         }
         return new Now(
-                used,
-                peakBytes.accumulateAndGet(used, Math::max),
-                startupBytes,
-                Math.max(used, keyspace.reservedMemory()),
+                usedBytes,
+                peakUsedBytes.accumulateAndGet(usedBytes, Math::max),
+                usedBytesAtStartup,
+                Math.max(usedBytes, keyspace.reservedMemory()),
                 readResidentBytes(),
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
                 journal.memoryBytes(),
@@ -104,16 +105,16 @@ public final class MemoryFacts {
                 journal.isRecording() && journal.file().hasFile()
                         ? journal.file().lagBytes()
                         : 0,
-                clients,
-                keys,
-                tables);
+                clientBufferBytes,
+                keyCount,
+                hashTableBytes);
     }
 
     /// Resident memory of the process; 0 if the system does not provide it.
     private static long readResidentBytes() {
         try {
-            var found = RSS_PATTERN.matcher(Files.readString(PROC_STATUS_PATH));
-            return found.find() ? Long.parseLong(found.group(1)) * 1024 : 0;
+            var rssMatcher = RSS_PATTERN.matcher(Files.readString(PROC_STATUS_PATH));
+            return rssMatcher.find() ? Long.parseLong(rssMatcher.group(1)) * 1024 : 0;
         } catch (IOException e) {
             return 0;
         }

@@ -42,21 +42,21 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
     }
 
     @Override
-    public HttpPort.Page createPage(String accept) throws IOException {
-        var type = accept.contains(OPEN_METRICS_MEDIA_TYPE)
+    public HttpPort.Page createPage(String acceptHeader) throws IOException {
+        var contentType = acceptHeader.contains(OPEN_METRICS_MEDIA_TYPE)
                 ? OPEN_METRICS_MEDIA_TYPE + "; version=1.0.0; charset=utf-8"
                 : "text/plain; version=0.0.4; charset=utf-8";
         var body = new LimitedBuffer();
         try {
-            meterRegistry.scrape(body, type);
+            meterRegistry.scrape(body, contentType);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-        return new HttpPort.Page(type, body.bytes.toByteArray());
+        return new HttpPort.Page(contentType, body.pageContent.toByteArray());
     }
 
     private static final class LimitedBuffer extends OutputStream {
-        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        private final ByteArrayOutputStream pageContent = new ByteArrayOutputStream();
 
         @Override
         public void write(int value) throws IOException {
@@ -64,13 +64,13 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
         }
 
         @Override
-        public void write(byte[] more, int offset, int length) throws IOException {
-            if (length > PAGE_BYTES_MAX - bytes.size()) {
+        public void write(byte[] source, int offset, int length) throws IOException {
+            if (length > PAGE_BYTES_MAX - pageContent.size()) {
                 throw new IOException(
                         "the page has more than " + PAGE_BYTES_MAX + " bytes: raise the memory limit or -Xmx");
             }
-            Scrape.requireHeap(2L * (bytes.size() + length)); // the buffer doubles, and is copied at the end
-            bytes.write(more, offset, length);
+            Scrape.requireFreeHeap(2L * (pageContent.size() + length)); // the buffer doubles, and is copied at the end
+            pageContent.write(source, offset, length);
         }
     }
 

@@ -18,9 +18,9 @@ import java.nio.charset.StandardCharsets;
 /// Creates many keys (DEBUG POPULATE). They are set by an internal client, so they are journalled and replicated,
 /// unlike in Redis.
 final class Populate {
-    private static final byte[] SET = {'S', 'E', 'T'};
-    private static final byte[] NX = {'N', 'X'};
-    private static final int BATCH_BYTES = 64 << 10;
+    private static final byte[] SET_COMMAND_NAME = {'S', 'E', 'T'};
+    private static final byte[] NX_OPTION = {'N', 'X'};
+    private static final int BATCH_FLUSH_THRESHOLD_BYTES = 64 << 10;
     private static final int VALUE_BYTES_MAX = 512 << 20;
 
     private final InternalClients internalClients;
@@ -32,19 +32,19 @@ final class Populate {
     /// Creates the keys `prefix:0`, `prefix:1`… with the values `value:0`, `value:1`…, then replies with OK. Existing
     /// keys are not changed. If a size is given, values are truncated or padded with zero bytes.
     void createKeysAndReply(Call call) {
-        long count = parseNonNegativeAt(call, 2);
-        var prefix = call.count() > 3 ? call.at(3).toString() : "key";
-        long size = call.count() > 4 ? parseNonNegativeAt(call, 4) : 0;
-        if (size > VALUE_BYTES_MAX) {
+        long keyCount = parseNonNegativeAt(call, 2);
+        var keyPrefix = call.count() > 3 ? call.at(3).toString() : "key";
+        long valueBytes = call.count() > 4 ? parseNonNegativeAt(call, 4) : 0;
+        if (valueBytes > VALUE_BYTES_MAX) {
             throw OUT_OF_RANGE;
         }
-        long bufferBytes = 2 * size; // the value, and the request that contains it
+        long bufferBytes = 2 * valueBytes; // the value, and the request that contains it
         call.session().requireOffHeapRoom(bufferBytes);
         call.memory().reserveOffHeap(bufferBytes);
         try (var client = internalClients.open();
                 var arena = Arena.ofConfined()) {
-            var padded = new Slice().point(SwappablePages.allocate(size, arena), (int) size);
-            createKeys(client, call.session().db(), count, prefix, padded);
+            var paddedValue = new Slice().point(SwappablePages.allocate(valueBytes, arena), (int) valueBytes);
+            createKeys(client, call.session().db(), keyCount, keyPrefix, paddedValue);
         } catch (TooManyClientsException e) {
             throw CommandException.error(ErrorText.of(e));
         } catch (InterruptedException stopped) {
@@ -54,22 +54,23 @@ final class Populate {
     }
 
     /// @param paddedValue zeroed memory of the size of a value; empty if no size is given
-    private static void createKeys(InternalClient client, int database, long count, String prefix, Slice paddedValue)
+    private static void createKeys(
+            InternalClient client, int database, long keyCount, String keyPrefix, Slice paddedValue)
             throws InterruptedException {
-        var text = client.commandBuffer();
-        for (long i = 0; i < count; i++) {
+        var commandBuffer = client.commandBuffer();
+        for (long i = 0; i < keyCount; i++) {
             var value = ("value:" + i).getBytes(StandardCharsets.US_ASCII);
-            text.array(4);
-            text.bulk(SET);
-            text.bulk((prefix + ":" + i).getBytes(StandardCharsets.UTF_8));
+            commandBuffer.array(4);
+            commandBuffer.bulk(SET_COMMAND_NAME);
+            commandBuffer.bulk((keyPrefix + ":" + i).getBytes(StandardCharsets.UTF_8));
             if (paddedValue.isEmpty()) {
-                text.bulk(value);
+                commandBuffer.bulk(value);
             } else {
                 Memory.copy(value, 0, paddedValue.address(), Math.min(value.length, paddedValue.length()));
-                text.bulk(paddedValue);
+                commandBuffer.bulk(paddedValue);
             }
-            text.bulk(NX);
-            if (text.size() > BATCH_BYTES) {
+            commandBuffer.bulk(NX_OPTION);
+            if (commandBuffer.size() > BATCH_FLUSH_THRESHOLD_BYTES) {
                 runBatch(client, database);
             }
         }

@@ -23,43 +23,45 @@ public final class Scrape {
     /// The heap that a value needs later, in its snapshot.
     private static final long SNAPSHOT_HEAP_BYTES_PER_VALUE = 128;
 
-    private record Metric(String help, Map<Labels, Double> values) {}
+    private record Metric(String help, Map<Labels, Double> valuesByLabels) {}
 
-    private final Map<String, Metric> metrics = new LinkedHashMap<>();
+    private final Map<String, Metric> metricsByName = new LinkedHashMap<>();
     private int valueCount;
 
     /// Adds a value. If several values have the same labels, the last one counts.
     ///
-    /// @param labels names and values, alternating
+    /// @param labelNamesAndValues names and values, alternating
     /// @throws UncheckedIOException if the heap is too full
-    public void add(String name, String help, double value, String... labels) {
-        requireHeap(++valueCount * SNAPSHOT_HEAP_BYTES_PER_VALUE);
-        metrics.computeIfAbsent(name, added -> new Metric(help, new LinkedHashMap<>()))
-                .values
-                .put(Labels.of(labels), value);
+    public void addSample(String name, String help, double value, String... labelNamesAndValues) {
+        requireFreeHeap(++valueCount * SNAPSHOT_HEAP_BYTES_PER_VALUE);
+        metricsByName
+                .computeIfAbsent(name, metricName -> new Metric(help, new LinkedHashMap<>()))
+                .valuesByLabels
+                .put(Labels.of(labelNamesAndValues), value);
     }
 
-    /// Like [#add(String, String, double, String...)], for an integer. Prometheus has only floating-point values.
-    public void add(String name, String help, long value, String... labels) {
-        add(name, help, (double) value, labels);
+    /// Like [#addSample(String, String, double, String...)], for an integer. Prometheus has only floating-point
+    /// values.
+    public void addSample(String name, String help, long value, String... labelNamesAndValues) {
+        addSample(name, help, (double) value, labelNamesAndValues);
     }
 
-    /// Like [#add(String, String, double, String...)], 1 for true.
-    public void add(String name, String help, boolean value, String... labels) {
-        add(name, help, value ? 1L : 0L, labels);
+    /// Like [#addSample(String, String, double, String...)], 1 for true.
+    public void addSample(String name, String help, boolean value, String... labelNamesAndValues) {
+        addSample(name, help, value ? 1L : 0L, labelNamesAndValues);
     }
 
     /// Clients control the number of values, and nobody is charged for a scrape.
-    static void requireHeap(long bytes) {
+    static void requireFreeHeap(long bytes) {
         if (!MeasuredHeap.hasRoomForTemporaryBytes(bytes)) {
             throw new UncheckedIOException(new IOException("the heap is too full: raise the memory limit or -Xmx"));
         }
     }
 
     /// All metrics that were added.
-    public MetricSnapshots snapshots() {
+    public MetricSnapshots toMetricSnapshots() {
         var snapshots = MetricSnapshots.builder();
-        metrics.forEach((name, metric) -> snapshots.metricSnapshot(toSnapshot(name, metric)));
+        metricsByName.forEach((name, metric) -> snapshots.metricSnapshot(toSnapshot(name, metric)));
         return snapshots.build();
     }
 
@@ -68,13 +70,13 @@ public final class Scrape {
             var counter = CounterSnapshot.builder()
                     .name(name.substring(0, name.length() - COUNTER_SUFFIX.length()))
                     .help(metric.help);
-            metric.values.forEach((labels, value) -> counter.dataPoint(CounterDataPointSnapshot.builder()
+            metric.valuesByLabels.forEach((labels, value) -> counter.dataPoint(CounterDataPointSnapshot.builder()
                     .labels(labels)
                     .value(value)
                     .build()));
             return counter.build();
         }
-        var points = metric.values.entrySet().stream()
+        var points = metric.valuesByLabels.entrySet().stream()
                 .map(point -> GaugeDataPointSnapshot.builder()
                         .labels(point.getKey())
                         .value(point.getValue())

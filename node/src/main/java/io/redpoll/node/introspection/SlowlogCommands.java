@@ -18,12 +18,12 @@ import io.redpoll.platform.bytes.Slice;
 
 /// The logs of slow or large commands: SLOWLOG as in Redis, COMMANDLOG as in Valkey.
 public final class SlowlogCommands implements Family {
-    private static final long COUNT_DEFAULT = 10;
+    private static final long REPLIED_ENTRIES_DEFAULT = 10;
 
-    private final CommandLogs logs;
+    private final CommandLogs commandLogs;
 
-    public SlowlogCommands(CommandLogs logs) {
-        this.logs = logs;
+    public SlowlogCommands(CommandLogs commandLogs) {
+        this.commandLogs = commandLogs;
     }
 
     @Override
@@ -48,8 +48,8 @@ public final class SlowlogCommands implements Family {
         if (call.count() > 3) {
             throw CommandException.subcommandSyntaxError("slowlog", call.at(1).toString());
         }
-        long count = call.count() == 3 ? CommandLogReply.parseCount(call, 2) : COUNT_DEFAULT;
-        CommandLogReply.replyLatestEntries(call, logs.slowLog, count);
+        long count = call.count() == 3 ? CommandLogReply.parseCount(call, 2) : REPLIED_ENTRIES_DEFAULT;
+        CommandLogReply.replyLatestEntries(call, commandLogs.slowLog, count);
     }
 
     final Command slowlogLen = runs("slowlog|len", ADMIN, LOADING, STALE)
@@ -60,7 +60,7 @@ public final class SlowlogCommands implements Family {
 
     /// Replies with the count.
     void slowlogLen(Call call) {
-        call.reply().integer(logs.slowLog.size());
+        call.reply().integer(commandLogs.slowLog.size());
     }
 
     final Command slowlogReset = runs("slowlog|reset", ADMIN, LOADING, STALE)
@@ -71,7 +71,7 @@ public final class SlowlogCommands implements Family {
 
     /// Replies with OK.
     void slowlogReset(Call call) {
-        logs.slowLog.clear();
+        commandLogs.slowLog.clear();
         call.reply().ok();
     }
 
@@ -127,13 +127,13 @@ public final class SlowlogCommands implements Family {
 
     private CommandLog logOfType(Slice type) {
         if (type.is("SLOW")) {
-            return logs.slowLog;
+            return commandLogs.slowLog;
         }
         if (type.is("LARGE-REQUEST")) {
-            return logs.largeRequestLog;
+            return commandLogs.largeRequestLog;
         }
         if (type.is("LARGE-REPLY")) {
-            return logs.largeReplyLog;
+            return commandLogs.largeReplyLog;
         }
         throw CommandException.error("type should be one of the following: slow, large-request, large-reply");
     }

@@ -14,38 +14,51 @@ final class Sparkline {
     private Sparkline() {}
 
     /// @param nowSeconds the current time, in seconds since 1970
-    static void draw(List<Sample> samples, long nowSeconds, StringBuilder to) {
-        for (int from = 0; from < samples.size(); from += COLUMNS) {
-            if (from > 0) {
-                to.append('\n');
+    static void draw(List<Sample> samples, long nowSeconds, StringBuilder output) {
+        for (int firstSampleIndex = 0; firstSampleIndex < samples.size(); firstSampleIndex += COLUMNS) {
+            if (firstSampleIndex > 0) {
+                output.append('\n');
             }
-            drawSampleRange(samples, from, Math.min(samples.size(), from + COLUMNS), nowSeconds, to);
+            drawSampleRange(
+                    samples,
+                    firstSampleIndex,
+                    Math.min(samples.size(), firstSampleIndex + COLUMNS),
+                    nowSeconds,
+                    output);
         }
     }
 
-    private static void drawSampleRange(List<Sample> samples, int from, int end, long nowSeconds, StringBuilder to) {
-        long low = samples.stream().mapToLong(Sample::durationMs).min().orElse(0);
-        long high = samples.stream().mapToLong(Sample::durationMs).max().orElse(0);
-        int steps = ROWS * COLUMN_TOP_CHARS.length();
+    private static void drawSampleRange(
+            List<Sample> samples, int firstSampleIndex, int endSampleIndex, long nowSeconds, StringBuilder output) {
+        long minMs = samples.stream().mapToLong(Sample::durationMs).min().orElse(0);
+        long maxMs = samples.stream().mapToLong(Sample::durationMs).max().orElse(0);
+        int heightLevelCount = ROWS * COLUMN_TOP_CHARS.length();
         for (int row = ROWS - 1; row >= 0; row--) {
-            for (int i = from; i < end; i++) {
-                long above = samples.get(i).durationMs() - low;
-                int step = (int) Math.min(steps - 1, above * steps / Math.max(1, high - low));
-                int inRow = step - row * COLUMN_TOP_CHARS.length();
-                to.append(inRow < 0 ? ' ' : inRow >= COLUMN_TOP_CHARS.length() ? '|' : COLUMN_TOP_CHARS.charAt(inRow));
+            for (int i = firstSampleIndex; i < endSampleIndex; i++) {
+                long msAboveMin = samples.get(i).durationMs() - minMs;
+                int heightLevel = (int)
+                        Math.min(heightLevelCount - 1, msAboveMin * heightLevelCount / Math.max(1, maxMs - minMs));
+                int levelWithinRow = heightLevel - row * COLUMN_TOP_CHARS.length();
+                output.append(
+                        levelWithinRow < 0
+                                ? ' '
+                                : levelWithinRow >= COLUMN_TOP_CHARS.length()
+                                        ? '|'
+                                        : COLUMN_TOP_CHARS.charAt(levelWithinRow));
             }
-            to.append('\n');
+            output.append('\n');
         }
-        var labels = samples.subList(from, end).stream()
+        var ageLabels = samples.subList(firstSampleIndex, endSampleIndex).stream()
                 .map(sample -> formatAge(nowSeconds - sample.timestampSeconds()))
                 .toList();
-        int height = labels.stream().mapToInt(String::length).max().orElse(0);
-        to.append('\n');
-        for (int line = 0; line < height; line++) {
-            for (var label : labels) {
-                to.append(line < label.length() ? label.charAt(line) : ' ');
+        int longestLabelLength =
+                ageLabels.stream().mapToInt(String::length).max().orElse(0);
+        output.append('\n');
+        for (int line = 0; line < longestLabelLength; line++) {
+            for (var label : ageLabels) {
+                output.append(line < label.length() ? label.charAt(line) : ' ');
             }
-            to.append('\n');
+            output.append('\n');
         }
     }
 

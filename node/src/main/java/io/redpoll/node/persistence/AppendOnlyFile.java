@@ -31,12 +31,12 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Whether the data is loaded, and no rollback is in progress. If not, settings must not create or replace
     /// files.
-    private boolean isDataLoaded;
+    private boolean mayApplyConfigChanges;
 
     private volatile @Nullable AofWriter writer;
 
     /// Whether the files are only needed for one rewrite, because `appendonly` is off.
-    private volatile boolean isForRewriteOnly;
+    private volatile boolean isWriterTemporary;
 
     /// @param onFatalError must stop the process; the message of the error is for the operator
     AppendOnlyFile(
@@ -59,33 +59,33 @@ public final class AppendOnlyFile implements AutoCloseable {
     ///
     /// If `appendonly` is switched on, new files are created, which are valid after their first rewrite. If it is
     /// switched off, the files stay as they are.
-    public synchronized void configure(JournalConfig next) throws ConfigException {
-        boolean isMoved = !next.dataDirectory().equals(config.dataDirectory())
-                && !next.dataDirectory().equals(activeFileConfig().dataDirectory());
-        config = next;
-        if (!isDataLoaded) {
+    public synchronized void configure(JournalConfig newConfig) throws ConfigException {
+        boolean hasDirectoryChanged = !newConfig.dataDirectory().equals(config.dataDirectory())
+                && !newConfig.dataDirectory().equals(activeFileConfig().dataDirectory());
+        config = newConfig;
+        if (!mayApplyConfigChanges) {
             return;
         }
         var currentWriter = writer;
-        isForRewriteOnly &= !next.isAofEnabled(); // a rewrite in progress then creates the permanent file
+        isWriterTemporary &= !newConfig.isAofEnabled(); // a rewrite in progress then creates the permanent file
         try {
-            if (currentWriter != null && !next.isAofEnabled() && !isForRewriteOnly) {
+            if (currentWriter != null && !newConfig.isAofEnabled() && !isWriterTemporary) {
                 writer = null;
-                switchOff(currentWriter);
+                stopWriterAndMarkOutdated(currentWriter);
                 LOG.log(
                         Level.WARNING,
                         "The append-only file is no longer updated. A restart with appendonly yes would load it as it is"
                                 + " now: change the configuration file, too");
             } else if (currentWriter != null) {
-                currentWriter.configure(next);
-                if (isMoved) {
+                currentWriter.configure(newConfig);
+                if (hasDirectoryChanged) {
                     LOG.log(
                             Level.WARNING,
                             "The append-only file stays in {0}. To move it to the new dir, switch appendonly off and on",
                             currentWriter.config().aofDirectoryPath());
                 }
-            } else if (next.isAofEnabled()) {
-                writer = AofWriter.startEmpty(journal, next, disk, clock, this::onWriteFailure);
+            } else if (newConfig.isAofEnabled()) {
+                writer = AofWriter.startEmpty(journal, newConfig, disk, clock, this::onWriteFailure);
             }
         } catch (IOException e) {
             throw new ConfigException("the append-only file cannot be switched on or off: " + e.getMessage());
@@ -94,10 +94,10 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Called before CONFIG REWRITE saves `dir`. A start that finds no append-only file there has no data.
     public void requireAofInConfiguredDir() throws ConfigException {
-        var files = activeFileConfig();
-        if (isEnabled() && !files.dataDirectory().equals(config.dataDirectory())) {
+        var activeConfig = activeFileConfig();
+        if (isEnabled() && !activeConfig.dataDirectory().equals(config.dataDirectory())) {
             throw new ConfigException("Rewriting config file: the append-only file is still in "
-                    + files.aofDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
+                    + activeConfig.aofDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
         }
     }
 
@@ -108,14 +108,14 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// @param refusalReason called under the lock; returns why the files must not be replaced, or null
     /// @throws IOException if there is an objection
     synchronized AofWriter writerForRewrite(Supplier<@Nullable String> refusalReason) throws IOException {
-        var objection = refusalReason.get();
-        if (objection != null) {
-            throw new IOException(objection);
+        var reason = refusalReason.get();
+        if (reason != null) {
+            throw new IOException(reason);
         }
         var currentWriter = writer;
         if (currentWriter == null) {
             currentWriter = AofWriter.startEmpty(journal, config, disk, clock, this::onWriteFailure);
-            isForRewriteOnly = true;
+            isWriterTemporary = true;
             writer = currentWriter;
         }
         return currentWriter;
@@ -124,14 +124,14 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// Stops the thread of [#writerForRewrite(Supplier)], unless `appendonly` was switched on meanwhile.
     synchronized void stopRewriteOnlyWriter() throws IOException {
         var currentWriter = writer;
-        if (isForRewriteOnly && currentWriter != null) {
-            isForRewriteOnly = false;
+        if (isWriterTemporary && currentWriter != null) {
+            isWriterTemporary = false;
             writer = null;
-            switchOff(currentWriter);
+            stopWriterAndMarkOutdated(currentWriter);
         }
     }
 
-    private void switchOff(AofWriter currentWriter) throws IOException {
+    private void stopWriterAndMarkOutdated(AofWriter currentWriter) throws IOException {
         currentWriter.switchOff();
         new OutdatedMark(currentWriter.config(), disk).writeOrWarn(shardId.get());
     }
@@ -146,20 +146,20 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Runs a reload. Settings that change meanwhile take effect afterwards, because they can replace the writer.
-    boolean withSettingsDeferred(Reloading reload) throws IOException {
+    boolean runWithConfigChangesDeferred(Reloading reload) throws IOException {
         synchronized (this) {
-            isDataLoaded = false;
+            mayApplyConfigChanges = false;
         }
         try {
             return reload.run(writer);
         } finally {
-            applyDeferredSettings();
+            applyDeferredConfigChanges();
         }
     }
 
     /// Applies the settings that have changed while the data was loading.
-    synchronized void applyDeferredSettings() throws IOException {
-        isDataLoaded = true;
+    synchronized void applyDeferredConfigChanges() throws IOException {
+        mayApplyConfigChanges = true;
         try {
             configure(config);
         } catch (ConfigException e) {
@@ -168,7 +168,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Starts a writer that appends to the files that were just loaded.
-    void continueWriting(JournalConfig filesConfig, AofLoadResult loaded) throws IOException {
+    void startWriterOnLoadedFiles(JournalConfig filesConfig, AofLoadResult loaded) throws IOException {
         writer = AofWriter.start(journal, filesConfig, disk, clock, loaded, this::onWriteFailure);
     }
 
@@ -200,18 +200,18 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Whether changes are written to the append-only file permanently, not just during a rewrite.
     public boolean isEnabled() {
-        return writer != null && !isForRewriteOnly;
+        return writer != null && !isWriterTemporary;
     }
 
     /// Whether changes are written only during a rewrite, so that no reply should wait for them.
-    public boolean isForRewriteOnly() {
-        return isForRewriteOnly;
+    public boolean isWriterTemporary() {
+        return isWriterTemporary;
     }
 
     /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
-    boolean fileContainsAllData() {
+    boolean isOffOrHasWholeDataset() {
         var currentWriter = writer;
-        return currentWriter == null || isForRewriteOnly || currentWriter.filesContainWholeDataset();
+        return currentWriter == null || isWriterTemporary || currentWriter.filesContainWholeDataset();
     }
 
     /// Writes what was appended, and calls fsync.

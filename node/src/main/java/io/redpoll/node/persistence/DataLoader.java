@@ -38,12 +38,12 @@ public final class DataLoader {
     private final ServingState servingState;
     private final Clock clock;
     private final Appliers appliers;
-    private final StoredLibraries libraries;
+    private final StoredLibraries functionLibraries;
     private final AppendOnlyFile appendOnlyFile;
     private final RdbPositions rdbPositions;
     private final MissingWrites missingWrites;
 
-    private Replay.Compaction compaction = (_, _) -> {};
+    private Replay.Compaction replayDefragmentation = (_, _) -> {};
     private volatile boolean hasFinishedStartupLoad;
     private volatile long loadedCommandCount;
     private volatile LoadProgress progress = LoadProgress.none();
@@ -54,7 +54,7 @@ public final class DataLoader {
             ServingState servingState,
             Clock clock,
             Appliers appliers,
-            StoredLibraries libraries,
+            StoredLibraries functionLibraries,
             AppendOnlyFile appendOnlyFile,
             RdbPositions rdbPositions,
             MissingWrites missingWrites) {
@@ -63,102 +63,109 @@ public final class DataLoader {
         this.servingState = servingState;
         this.clock = clock;
         this.appliers = appliers;
-        this.libraries = libraries;
+        this.functionLibraries = functionLibraries;
         this.appendOnlyFile = appendOnlyFile;
         this.rdbPositions = rdbPositions;
         this.missingWrites = missingWrites;
     }
 
     /// Loads the RDB file at the start, without its expired keys.
-    void loadRdb(SnapshotConfig snapshot, Keyspace into) throws IOException {
-        long began = System.nanoTime();
-        var path = snapshot.rdbPath();
+    void loadRdb(SnapshotConfig rdbConfig, Keyspace targetKeyspace) throws IOException {
+        long startedAtNs = System.nanoTime();
+        var path = rdbConfig.rdbPath();
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
-            long size = mapped.byteSize();
-            long bytes = into.loadLimit().runLoad(() -> loadRdb(path, mapped.address(), size, into, true));
-            if (bytes < size) {
+            long fileBytes = mapped.byteSize();
+            long consumedBytes = targetKeyspace
+                    .loadLimit()
+                    .runLoad(() -> loadRdb(path, mapped.address(), fileBytes, targetKeyspace, true));
+            if (consumedBytes < fileBytes) {
                 LOG.log(Level.WARNING, "{0} has {1} bytes after its end, which are ignored", new Object[] {
-                    path, Long.toString(size - bytes)
+                    path, Long.toString(fileBytes - consumedBytes)
                 });
             }
         }
-        LOG.info(String.format(Locale.ROOT, "DB loaded from disk: %.3f seconds", (System.nanoTime() - began) / 1e9));
+        LOG.info(String.format(
+                Locale.ROOT, "DB loaded from disk: %.3f seconds", (System.nanoTime() - startedAtNs) / 1e9));
     }
 
     /// Loads the RDB file at this address, and returns its size.
-    private long loadRdb(Path path, long address, long size, Keyspace into, boolean dropsExpired) throws IOException {
-        if (!RdbHeader.isPresentAt(address, size)) {
+    private long loadRdb(Path path, long address, long fileBytes, Keyspace targetKeyspace, boolean dropsExpiredKeys)
+            throws IOException {
+        if (!RdbHeader.isPresentAt(address, fileBytes)) {
             throw new IOException(path + " is not an RDB file. Move it away, or set dbfilename to another file.");
         }
-        var load = newLoad(path, address, size, into, dropsExpired);
-        long bytes = runAndLogResult(load, this::loadLibrary);
+        var load = newRdbLoad(path, address, fileBytes, targetKeyspace, dropsExpiredKeys);
+        long consumedBytes = runAndLogResult(load, this::loadLibrary);
         rdbPositions.setLoadedPosition(load.savedPosition());
-        return bytes;
+        return consumedBytes;
     }
 
-    private RdbLoad newLoad(Path path, long address, long size, Keyspace into, boolean dropsExpired) {
+    private RdbLoad newRdbLoad(
+            Path path, long address, long fileBytes, Keyspace targetKeyspace, boolean dropsExpiredKeys) {
         long nowMs = clock.nowMs();
-        var reached = new LoadProgress(nowMs, size);
-        progress = reached;
-        boolean checksums = snapshotConfig.get().usesChecksums();
-        return new RdbLoad(path, address, size, into, nowMs, dropsExpired, checksums, reached);
+        var newProgress = new LoadProgress(nowMs, fileBytes);
+        progress = newProgress;
+        boolean verifiesChecksum = snapshotConfig.get().usesChecksums();
+        return new RdbLoad(
+                path, address, fileBytes, targetKeyspace, nowMs, dropsExpiredKeys, verifiesChecksum, newProgress);
     }
 
     private long runAndLogResult(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
-        long bytes = load.loadFile(sink);
+        long consumedBytes = load.loadFile(sink);
         LOG.log(Level.INFO, "Done loading RDB, keys loaded: {0}, keys expired: {1}.", new Object[] {
             Long.toString(progress.keysLoaded()), Long.toString(progress.keysExpired())
         });
-        return bytes;
+        return consumedBytes;
     }
 
     /// Loads an RDB file from another server into a keyspace that is not in use yet. Expired keys are loaded, too,
     /// because that server decides when they are deleted.
     ///
     /// @param isCancelled checked from time to time; if true, the load fails
-    /// @param onStreamDatabase gets the [database of the next command][RdbLoad#replicationDatabase()]
+    /// @param onReplicationDatabase gets the [database of the next command][RdbLoad#replicationDatabase()]
     /// @return the source texts of the libraries of functions in the file
     public List<byte[]> loadReceivedRdb(
-            Path path, Keyspace into, BooleanSupplier isCancelled, IntConsumer onStreamDatabase) throws IOException {
+            Path path, Keyspace targetKeyspace, BooleanSupplier isCancelled, IntConsumer onReplicationDatabase)
+            throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             if (!RdbHeader.isPresentAt(mapped.address(), mapped.byteSize())) {
                 throw new IOException("the received data is not an RDB file");
             }
-            var load = newLoad(path, mapped.address(), mapped.byteSize(), into, false);
+            var load = newRdbLoad(path, mapped.address(), mapped.byteSize(), targetKeyspace, false);
             load.cancelWhen(isCancelled);
-            var received = new ReceivedLibraries();
-            runAndLogResult(load, received::add);
-            onStreamDatabase.accept(load.replicationDatabase());
-            return received.sources();
+            var receivedLibraries = new ReceivedLibraries();
+            runAndLogResult(load, receivedLibraries::add);
+            onReplicationDatabase.accept(load.replicationDatabase());
+            return receivedLibraries.sources();
         }
     }
 
     /// Replays the append-only file, at the start or while all slots are locked.
-    AofLoadResult loadAppendOnlyFile(Keyspace into, Replay.Compaction compaction) throws IOException {
-        return into.loadLimit().runLoad(() -> replayAof(into, compaction));
+    AofLoadResult loadAppendOnlyFile(Keyspace targetKeyspace, Replay.Compaction compaction) throws IOException {
+        return targetKeyspace.loadLimit().runLoad(() -> replayAof(targetKeyspace, compaction));
     }
 
     /// Replays the append-only file while clients use memory, too. So it can fail although the file is valid.
-    AofLoadResult loadAofWhileServing(Keyspace into) throws IOException {
-        return into.loadLimit().runLoadWhileServing(() -> replayAof(into, compaction));
+    AofLoadResult loadAofWhileServing(Keyspace targetKeyspace) throws IOException {
+        return targetKeyspace.loadLimit().runLoadWhileServing(() -> replayAof(targetKeyspace, replayDefragmentation));
     }
 
     /// Called when the load at the start is complete.
     ///
     /// @param compaction for [#loadAofWhileServing(Keyspace)]
     void onStartupLoadDone(Replay.Compaction compaction) {
-        this.compaction = compaction;
+        this.replayDefragmentation = compaction;
         hasFinishedStartupLoad = true;
     }
 
-    private AofLoadResult replayAof(Keyspace into, Replay.Compaction compaction) throws IOException {
-        long began = System.nanoTime();
-        libraries.clear(); // the file has its own
-        AofLoadResult loaded;
-        try (var replay = new Replay(appliers, into, compaction)) {
-            loaded = new AofLoader(appendOnlyFile.activeFileConfig(), disk).load(new CommandSink() {
+    private AofLoadResult replayAof(Keyspace targetKeyspace, Replay.Compaction compaction) throws IOException {
+        long startedAtNs = System.nanoTime();
+        functionLibraries.clear(); // the file has its own
+        AofLoadResult loadResult;
+        try (var replay = new Replay(appliers, targetKeyspace, compaction)) {
+            loadResult = new AofLoader(appendOnlyFile.activeFileConfig(), disk).load(new CommandSink() {
                 @Override
                 public void onCommand(int db, Slice[] arguments, int count) {
                     replay.apply(db, arguments, count);
@@ -167,7 +174,7 @@ public final class DataLoader {
                 @Override
                 public int argumentCountToKeep(int count) {
                     replay.freeHeapForManyArguments(count);
-                    if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
+                    if (isReloadingForRollback() && !CommandMemory.heapHasRoomFor(count)) {
                         throw new IllegalStateException("clients have left too little heap for a long command");
                     }
                     return count;
@@ -182,7 +189,7 @@ public final class DataLoader {
                 public long loadSnapshot(Path path, long address, long size) throws IOException {
                     // Expired keys are loaded, too: the commands after the snapshot may use them, and those commands
                     // include the deletion of these keys.
-                    return loadRdb(path, address, size, into, false);
+                    return loadRdb(path, address, size, targetKeyspace, false);
                 }
             });
             if (replay.failedCommandCount() > 0) {
@@ -190,30 +197,30 @@ public final class DataLoader {
                         Level.WARNING,
                         "{0} commands of the append-only file failed and were skipped; the first: {1}",
                         new Object[] {Long.toString(replay.failedCommandCount()), replay.firstCommandError()});
-                if (!loaded.epochHistory().epochStarts().isEmpty()) {
+                if (!loadResult.epochHistory().epochStarts().isEmpty()) {
                     missingWrites.onWriteSkippedInLoad();
                 }
             }
         }
-        loaded.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
-        loadedCommandCount = loaded.commandCount();
-        if (loaded.hasFiles()) {
+        loadResult.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
+        loadedCommandCount = loadResult.commandCount();
+        if (loadResult.hasFiles()) {
             LOG.info(String.format(
                     Locale.ROOT,
                     "DB loaded from append only file: %.3f seconds; %,d commands, journal at %d in epoch %d",
-                    (System.nanoTime() - began) / 1e9,
-                    loaded.commandCount(),
-                    loaded.endPosition(),
-                    loaded.epochHistory().epoch()));
+                    (System.nanoTime() - startedAtNs) / 1e9,
+                    loadResult.commandCount(),
+                    loadResult.endPosition(),
+                    loadResult.epochHistory().epoch()));
         }
-        return loaded;
+        return loadResult;
     }
 
-    private void loadLibrary(byte[] text) throws IOException {
+    private void loadLibrary(byte[] librarySource) throws IOException {
         try {
-            libraries.restore(text);
+            functionLibraries.restore(librarySource);
         } catch (CommandException e) {
-            if (!isRollback()) {
+            if (!isReloadingForRollback()) {
                 throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
             LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
@@ -222,7 +229,7 @@ public final class DataLoader {
     }
 
     /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
-    private boolean isRollback() {
+    private boolean isReloadingForRollback() {
         return hasFinishedStartupLoad && servingState.hasRestriction(ServingState.REPLICA);
     }
 

@@ -31,7 +31,7 @@ public final class DataReloader {
     private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
-    private final StoredLibraries libraries;
+    private final StoredLibraries functionLibraries;
     private final AppendOnlyFile appendOnlyFile;
     private final DataLoader loader;
     private final MissingWrites missingWrites;
@@ -39,7 +39,7 @@ public final class DataReloader {
     private final Consumer<IOException> onFatalError;
 
     private final LongAdder rolledBackBytes = new LongAdder();
-    private volatile String rolledBackWritesFile = "";
+    private volatile String rolledBackWritesPath = "";
 
     /// @param keyspaceFactory creates further, empty keyspaces in the same memory
     /// @param onFatalError must stop the process; the message of the error is for the operator
@@ -48,7 +48,7 @@ public final class DataReloader {
             ServingState servingState,
             Keyspace keyspace,
             Journal journal,
-            StoredLibraries libraries,
+            StoredLibraries functionLibraries,
             AppendOnlyFile appendOnlyFile,
             DataLoader loader,
             MissingWrites missingWrites,
@@ -58,7 +58,7 @@ public final class DataReloader {
         this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
-        this.libraries = libraries;
+        this.functionLibraries = functionLibraries;
         this.appendOnlyFile = appendOnlyFile;
         this.loader = loader;
         this.missingWrites = missingWrites;
@@ -73,19 +73,21 @@ public final class DataReloader {
     /// @return false if there is no complete file, if it cannot be truncated there, or if a write failed in the
     ///     replay. Only a full resynchronization helps then
     /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
-    public boolean rollBackTo(long offset) throws IOException {
-        return appendOnlyFile.withSettingsDeferred(currentWriter ->
-                currentWriter != null && currentWriter.filesContainWholeDataset() && rollBackTo(offset, currentWriter));
+    public boolean rollBackTo(long journalPosition) throws IOException {
+        return appendOnlyFile.runWithConfigChangesDeferred(currentWriter -> currentWriter != null
+                && currentWriter.filesContainWholeDataset()
+                && rollBackTo(journalPosition, currentWriter));
     }
 
-    private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
+    private boolean rollBackTo(long journalPosition, AofWriter currentWriter) throws IOException {
         requireDiskRoom(currentWriter);
-        long lost = journal.end() - offset;
-        boolean lackedFunctions = libraries.hasUncompiledLibrary();
+        long discardedBytes = journal.end() - journalPosition;
+        boolean hadUncompiledLibrary = functionLibraries.hasUncompiledLibrary();
         currentWriter.close();
-        @Nullable Path saved;
+        @Nullable Path removedRecordsPath;
         try {
-            saved = new AofRollback(appendOnlyFile.activeFileConfig(), disk).truncateAndSaveRemovedRecords(offset);
+            removedRecordsPath = new AofRollback(appendOnlyFile.activeFileConfig(), disk)
+                    .truncateAndSaveRemovedRecords(journalPosition);
         } catch (IOException failure) {
             reloadForRollback();
             if (failure instanceof JournalException) {
@@ -97,24 +99,26 @@ public final class DataReloader {
         LOG.log(
                 Level.WARNING,
                 "{0} bytes of the journal, from position {1} on, never reached the new master: these writes are rolled back, and saved in {2}",
-                new Object[] {Long.toString(lost), Long.toString(offset), String.valueOf(saved)});
-        rolledBackBytes.add(lost);
-        rolledBackWritesFile = saved == null ? "" : saved.toString();
+                new Object[] {
+                    Long.toString(discardedBytes), Long.toString(journalPosition), String.valueOf(removedRecordsPath)
+                });
+        rolledBackBytes.add(discardedBytes);
+        rolledBackWritesPath = removedRecordsPath == null ? "" : removedRecordsPath.toString();
         reloadForRollback();
-        if (libraries.hasUncompiledLibrary() && !lackedFunctions) {
+        if (functionLibraries.hasUncompiledLibrary() && !hadUncompiledLibrary) {
             missingWrites.onWriteSkippedInLoad(); // clients may have held the heap that a library needs
         }
-        missingWrites.beforeReplicating();
-        return journal.end() == offset && !missingWrites.hasSkippedWritesInLoad();
+        missingWrites.countSkippedWritesAsLoss();
+        return journal.end() == journalPosition && !missingWrites.hasSkippedWritesInLoad();
     }
 
     private void reloadForRollback() throws IOException {
         if (hasMemoryForReplay()) {
-            runOrStopProcess(this::reloadFromAof);
+            runAndTreatFailureAsFatal(this::reloadFromAof);
         } else {
             deleteAllAndLoad(this::reloadFromAof);
         }
-        if (missingWrites.isDataLost()) {
+        if (missingWrites.isAllDataLost()) {
             throw new IllegalStateException("the append-only file could not be replayed for a rollback");
         }
     }
@@ -124,24 +128,25 @@ public final class DataReloader {
     /// The replay competes with clients for memory, so it can fail although the file is valid.
     /// The data is lost then. The files stay until a full resynchronization replaces them.
     private void reloadFromAof() throws IOException {
-        var fresh = keyspaceFactory.get();
-        AofLoadResult loaded;
+        var newKeyspace = keyspaceFactory.get();
+        AofLoadResult loadResult;
         try {
-            loaded = loader.loadAofWhileServing(fresh);
+            loadResult = loader.loadAofWhileServing(newKeyspace);
         } catch (IOException | RuntimeException e) {
             LOG.log(
                     Level.SEVERE,
                     "Cannot replay the append-only file: {0}. This replica is empty until a full resynchronization",
                     ErrorText.of(e));
             missingWrites.onReplayFailed();
-            fresh.close();
+            newKeyspace.close();
             keyspace.deleteAll();
             appendOnlyFile.startWriterWithNewFiles();
             return;
         }
-        keyspace.replaceContentFrom(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochHistory()));
-        fresh.close();
-        appendOnlyFile.continueWriting(appendOnlyFile.activeFileConfig(), loaded);
+        keyspace.replaceContentFrom(
+                newKeyspace, () -> journal.resetTo(loadResult.endPosition(), loadResult.epochHistory()));
+        newKeyspace.close();
+        appendOnlyFile.startWriterOnLoadedFiles(appendOnlyFile.activeFileConfig(), loadResult);
     }
 
     /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in
@@ -155,7 +160,7 @@ public final class DataReloader {
         if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 || servingState.hasRestriction(ServingState.REPLICA)) {
             return false;
         }
-        return appendOnlyFile.withSettingsDeferred(currentWriter -> {
+        return appendOnlyFile.runWithConfigChangesDeferred(currentWriter -> {
             if (currentWriter == null || !currentWriter.filesContainWholeDataset()) {
                 return false;
             }
@@ -166,20 +171,21 @@ public final class DataReloader {
 
     private void reloadWithSlotsLocked(AofWriter currentWriter) throws IOException {
         requireDiskRoom(currentWriter);
-        runOrStopProcess(() -> {
+        runAndTreatFailureAsFatal(() -> {
             currentWriter.close();
             if (!hasMemoryForReplay()) {
                 keyspace.deleteAllLocked();
             }
-            var fresh = keyspaceFactory.get();
-            var loaded = loader.loadAppendOnlyFile(fresh, (_, _) -> {}); // the defragmenter may be waiting for a slot
-            if (loaded.endPosition() != journal.end()) {
-                throw new IOException(
-                        "the append-only file ends at " + loaded.endPosition() + ", the journal at " + journal.end());
+            var newKeyspace = keyspaceFactory.get();
+            var loadResult =
+                    loader.loadAppendOnlyFile(newKeyspace, (_, _) -> {}); // the defragmenter may be waiting for a slot
+            if (loadResult.endPosition() != journal.end()) {
+                throw new IOException("the append-only file ends at " + loadResult.endPosition() + ", the journal at "
+                        + journal.end());
             }
-            keyspace.replaceContentFromLocked(fresh);
-            fresh.close();
-            appendOnlyFile.continueWriting(appendOnlyFile.activeFileConfig(), loaded);
+            keyspace.replaceContentFromLocked(newKeyspace);
+            newKeyspace.close();
+            appendOnlyFile.startWriterOnLoadedFiles(appendOnlyFile.activeFileConfig(), loadResult);
         });
     }
 
@@ -194,7 +200,7 @@ public final class DataReloader {
     /// is then only on disk. No snapshot may be in progress.
     public void deleteAllAndLoad(Loading loading) throws IOException {
         servingState.addRestrictions(ServingState.LOADING);
-        runOrStopProcess(() -> {
+        runAndTreatFailureAsFatal(() -> {
             keyspace.deleteAll();
             loading.run();
         });
@@ -203,10 +209,10 @@ public final class DataReloader {
 
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
     /// Without such a file, the node stays empty, as in Redis, and [lacks writes][MissingWrites].
-    public void restoreDeletedData() throws IOException {
-        appendOnlyFile.withSettingsDeferred(currentWriter -> {
+    public void restoreDataFromAofIfPossible() throws IOException {
+        appendOnlyFile.runWithConfigChangesDeferred(currentWriter -> {
             if (currentWriter == null
-                    || appendOnlyFile.isForRewriteOnly()
+                    || appendOnlyFile.isWriterTemporary()
                     || !currentWriter.filesContainWholeDataset()
                     || !hasDiskRoomToClose(currentWriter)) {
                 missingWrites.onDataDeleted();
@@ -221,7 +227,7 @@ public final class DataReloader {
     /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step
     /// fails. After such a failure, the data would be only on disk, or the file would no longer be written. Redis
     /// does the same.
-    private void runOrStopProcess(Loading loading) throws IOException {
+    private void runAndTreatFailureAsFatal(Loading loading) throws IOException {
         try {
             loading.run();
         } catch (IOException | RuntimeException e) {
@@ -261,7 +267,7 @@ public final class DataReloader {
     /// received them.
     public void addRolledBackBytes(long bytes) {
         rolledBackBytes.add(bytes);
-        rolledBackWritesFile = "";
+        rolledBackWritesPath = "";
     }
 
     /// Bytes of all writes that were undone since the start.
@@ -270,7 +276,7 @@ public final class DataReloader {
     }
 
     /// The file with the last writes that were undone; empty if none were, or if they were not kept.
-    public String rolledBackWritesFile() {
-        return rolledBackWritesFile;
+    public String rolledBackWritesPath() {
+        return rolledBackWritesPath;
     }
 }

@@ -11,7 +11,7 @@ public final class DiskSpace {
     private static final long MEASURE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// Both are 0 if they are unknown.
-    record Bytes(long free, long total) {}
+    record Bytes(long freeBytes, long totalBytes) {}
 
     private final Supplier<Path> directory;
     private final MonotonicClock clock;
@@ -35,8 +35,8 @@ public final class DiskSpace {
     }
 
     private void measure() {
-        var file = directory.get().toFile();
-        latestMeasurement = new Bytes(file.getUsableSpace(), file.getTotalSpace());
+        var dataDirectory = directory.get().toFile();
+        latestMeasurement = new Bytes(dataDirectory.getUsableSpace(), dataDirectory.getTotalSpace());
         isMeasuring = false;
     }
 

@@ -125,48 +125,48 @@ public final class DumpCommands implements Family {
     /// Replies with OK. The time to live is in milliseconds, 0 for none; with ABSTTL, it is a Unix time. If the key has
     /// a time to live, the command is journalled with ABSTTL.
     void restore(Call call) {
-        boolean replace = false;
-        boolean isAbsolute = false;
+        boolean replacesExistingKey = false;
+        boolean isTtlAbsolute = false;
         long idleSeconds = -1;
-        int frequency = -1;
+        int lfuFrequency = -1;
         var options = call.optionsFrom(4);
         while (options.next()) {
             if (options.is("REPLACE")) {
-                replace = true;
+                replacesExistingKey = true;
             } else if (options.is("ABSTTL")) {
-                isAbsolute = true;
-            } else if (options.is("IDLETIME") && options.hasArgumentsLeft(1) && frequency < 0) {
+                isTtlAbsolute = true;
+            } else if (options.is("IDLETIME") && options.hasArgumentsLeft(1) && lfuFrequency < 0) {
                 idleSeconds = options.nextLong();
                 if (idleSeconds < 0) {
                     throw CommandException.INVALID_IDLETIME;
                 }
             } else if (options.is("FREQ") && options.hasArgumentsLeft(1) && idleSeconds < 0) {
-                long given = options.nextLong();
-                if (given < 0 || given > 255) {
+                long requestedFrequency = options.nextLong();
+                if (requestedFrequency < 0 || requestedFrequency > 255) {
                     throw CommandException.INVALID_FREQ;
                 }
-                frequency = (int) given;
+                lfuFrequency = (int) requestedFrequency;
             } else {
                 throw SYNTAX;
             }
         }
         call.expectWork(call.at(3).length() / BYTES_PER_WORK_STEP);
         var key = call.at(1);
-        if (!replace && call.keys().exists(key)) {
+        if (!replacesExistingKey && call.keys().exists(key)) {
             throw CommandException.BUSY_KEY;
         }
-        long ttl = call.longAt(2);
-        if (ttl < 0) {
+        long ttlMs = call.longAt(2);
+        if (ttlMs < 0) {
             throw CommandException.INVALID_TTL;
         }
-        long expiresAt = ttl == 0 || isAbsolute ? ttl : ttl + call.nowOrWallClockMs();
+        long expiresAtMs = ttlMs == 0 || isTtlAbsolute ? ttlMs : ttlMs + call.nowOrWallClockMs();
         requireValidPayload(call, call.at(3));
-        storeValue(call, key, call.at(3), expiresAt, ttl != 0 && !isAbsolute);
+        storeValue(call, key, call.at(3), expiresAtMs, ttlMs != 0 && !isTtlAbsolute);
         if (idleSeconds >= 0) {
             call.keys().setIdleSeconds(key, idleSeconds);
         }
-        if (frequency >= 0) {
-            call.keys().setLfuCounter(key, frequency);
+        if (lfuFrequency >= 0) {
+            call.keys().setLfuCounter(key, lfuFrequency);
         }
         call.reply().ok();
     }
@@ -174,12 +174,12 @@ public final class DumpCommands implements Family {
     /// Checks the version and the checksum, which are the last [RdbFile#DUMP_FOOTER_BYTES].
     ///
     /// @return the number of bytes before them
-    static int verifyFooter(Slice payload) {
-        int content = payload.length() - RdbFile.DUMP_FOOTER_BYTES;
-        if (content < 0) {
+    static int verifyFooterAndGetBodyBytes(Slice payload) {
+        int bodyBytes = payload.length() - RdbFile.DUMP_FOOTER_BYTES;
+        if (bodyBytes < 0) {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
         }
-        int version = Memory.getShort(payload.address() + content) & 0xffff;
+        int version = Memory.getShort(payload.address() + bodyBytes) & 0xffff;
         int checksummedBytes = payload.length() - CHECKSUM_BYTES;
         long checksum = Memory.getLong(payload.address() + checksummedBytes);
         // As in Redis: a checksum of 0 means that there is none (cluster.c, verifyDumpPayload).
@@ -187,42 +187,43 @@ public final class DumpCommands implements Family {
         if (version > RdbType.READABLE_VERSION_MAX || !isChecksumValid) {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
         }
-        return content;
+        return bodyBytes;
     }
 
     /// Checks that the payload is exactly one value, and not an empty collection.
     private static void requireValidPayload(Call call, Slice payload) {
-        try (var reader = new RdbReader(payload.address(), verifyFooter(payload))) {
-            long bytes = reader.decompressedValueBytes();
-            call.expectWork(bytes / BYTES_PER_WORK_STEP);
-            call.session().requireOffHeapRoom(bytes);
-            call.requireMemory(bytes);
-            var size = new ValueSize(call.streams().encodingLimits());
-            if (!reader.readValue(size) || !reader.isAtEnd()) {
+        try (var reader = new RdbReader(payload.address(), verifyFooterAndGetBodyBytes(payload))) {
+            long decompressedBytes = reader.decompressedValueBytes();
+            call.expectWork(decompressedBytes / BYTES_PER_WORK_STEP);
+            call.session().requireOffHeapRoom(decompressedBytes);
+            call.requireMemory(decompressedBytes);
+            var valueSize = new ValueSize(call.streams().encodingLimits());
+            if (!reader.readValue(valueSize) || !reader.isAtEnd()) {
                 throw CommandException.BAD_DUMP_PAYLOAD;
             }
-            reserveMemoryForValue(call, size, payload);
+            reserveMemoryForValue(call, valueSize, payload);
         } catch (RdbException e) {
             throw CommandException.BAD_DUMP_PAYLOAD;
         }
     }
 
-    private static void reserveMemoryForValue(Call call, ValueSize size, Slice payload) {
-        call.memory().requireFitsInJournalRecord(size.largestElementBytes());
-        call.expectBytesCopied(size.estimatedBytes());
-        if (!call.cannotBeRefused() && !call.control().fitsInProcessMemory(size.estimatedBytes())) {
+    private static void reserveMemoryForValue(Call call, ValueSize valueSize, Slice payload) {
+        call.memory().requireFitsInJournalRecord(valueSize.largestElementBytes());
+        call.expectBytesCopied(valueSize.estimatedBytes());
+        if (!call.cannotBeRefused() && !call.control().fitsInProcessMemory(valueSize.estimatedBytes())) {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.memory()
                 .reserveOffHeap(
-                        size.estimatedBytes() - payload.length()); // every write has room to store its arguments
+                        valueSize.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
         call.memory()
-                .reserveHeap((long) CommandMemory.OVERHEAD_BYTES_PER_ARGUMENT * size.largestStreamEntryStringCount());
+                .reserveHeap(
+                        (long) CommandMemory.OVERHEAD_BYTES_PER_ARGUMENT * valueSize.largestStreamEntryStringCount());
     }
 
-    private static void storeValue(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
-        if (expiresAt != 0 && expiresAt <= call.nowMs()) {
+    private static void storeValue(Call call, Slice key, Slice payload, long expiresAtMs, boolean isTtlRelative) {
+        if (expiresAtMs != 0 && expiresAtMs <= call.nowMs()) {
             if (call.keys().delete(key)) {
                 call.journalAs(2).bulk(JournalKeywords.DEL);
                 call.journalRecord().bulk(key);
@@ -230,32 +231,32 @@ public final class DumpCommands implements Family {
             return;
         }
         call.keys().deleteSilently(key);
-        var value = KeyspaceRdbSink.forDumpPayload(call.dataAccess());
-        value.beginValue(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
+        var valueSink = KeyspaceRdbSink.forDumpPayload(call.dataAccess());
+        valueSink.beginValue(key, expiresAtMs == 0 ? Strings.NO_EXPIRY : expiresAtMs);
         try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.DUMP_FOOTER_BYTES)) {
-            reader.readValue(value);
+            reader.readValue(valueSink);
         } catch (RdbException e) {
             call.keys().delete(key); // a part of the value may be too large to be copied to the journal
             throw new IllegalStateException("neither the memory nor the disk has room for the value any more", e);
         }
-        value.endValue();
-        if (isRelative) {
-            journalWithAbsoluteTtl(call, expiresAt);
+        valueSink.endValue();
+        if (isTtlRelative) {
+            journalWithAbsoluteTtl(call, expiresAtMs);
         }
     }
 
     /// Journals the command unchanged, except that the time to live becomes an absolute time.
-    private static void journalWithAbsoluteTtl(Call call, long expiresAt) {
-        var record = call.journalAs(call.count() + 1);
-        record.bulk(JournalKeywords.RESTORE);
+    private static void journalWithAbsoluteTtl(Call call, long expiresAtMs) {
+        var journalRecord = call.journalAs(call.count() + 1);
+        journalRecord.bulk(JournalKeywords.RESTORE);
         for (int i = 1; i < call.count(); i++) {
             if (i == 2) {
-                record.bulk(expiresAt);
+                journalRecord.bulk(expiresAtMs);
             } else {
-                record.bulk(call.at(i));
+                journalRecord.bulk(call.at(i));
             }
         }
-        record.bulk(JournalKeywords.ABSTTL);
+        journalRecord.bulk(JournalKeywords.ABSTTL);
     }
 
     final Command restoreAsking = writes("restore-asking" + RESTORE_SYNTAX, GROWS, ASKING)

@@ -23,9 +23,9 @@ public final class FunctionPayload {
     /// @param librarySources the source texts of the libraries
     public static byte[] encode(List<byte[]> librarySources) {
         try (var writer = new RdbWriter()) {
-            for (var text : librarySources) {
+            for (var librarySource : librarySources) {
                 writer.writeByte(RdbOpcode.FUNCTION_LIBRARY);
-                writer.writePlainString(text);
+                writer.writePlainString(librarySource);
             }
             writer.writeLittleEndian(RdbVersion.AUTO.formatVersionNumber(), VERSION_BYTES);
             writer.writeLittleEndian(writer.checksum(), CHECKSUM_BYTES);
@@ -36,19 +36,19 @@ public final class FunctionPayload {
     /// Passes the source text of each library to the visitor. A text is valid only until the next one is read, and may
     /// be much longer than its compressed bytes.
     ///
-    /// @param textBytesMax a longer text is refused before it is decompressed
+    /// @param sourceBytesMax a longer text is refused before it is decompressed
     /// @throws CommandException if the bytes are damaged, or of a newer format
-    public static void forEachLibrary(Slice payload, int textBytesMax, Consumer<Slice> visitor) {
-        try (var reader = new RdbReader(payload.address(), DumpCommands.verifyFooter(payload));
-                var text = new RdbString()) {
+    public static void forEachLibrary(Slice payload, int sourceBytesMax, Consumer<Slice> visitor) {
+        try (var reader = new RdbReader(payload.address(), DumpCommands.verifyFooterAndGetBodyBytes(payload));
+                var sourceBuffer = new RdbString()) {
             while (!reader.isAtEnd()) {
                 if (reader.readByte() != RdbOpcode.FUNCTION_LIBRARY) {
                     throw CommandException.error("given type is not a function");
                 }
-                if (reader.decompressedStringBytes() > textBytesMax) {
+                if (reader.decompressedStringBytes() > sourceBytesMax) {
                     throw CommandException.ARGUMENT_TOO_LONG;
                 }
-                visitor.accept(reader.readString(text));
+                visitor.accept(reader.readString(sourceBuffer));
             }
         } catch (RdbException e) {
             throw CommandException.error("failed loading functions payload");

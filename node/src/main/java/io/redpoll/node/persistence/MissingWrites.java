@@ -20,7 +20,7 @@ public final class MissingWrites {
 
     private volatile Level lossLevel = Level.NONE;
     private volatile boolean hasSkippedWritesInLoad;
-    private volatile long earliestResumePosition;
+    private volatile long earliestPartialSyncPosition;
 
     /// Called if a record of the journal could not be applied.
     public void onApplyFailed() {
@@ -41,14 +41,14 @@ public final class MissingWrites {
         raiseLevelTo(Level.ALL_UNTIL_RESTART);
     }
 
-    private synchronized void raiseLevelTo(Level reached) {
-        if (lossLevel.compareTo(reached) < 0) {
-            lossLevel = reached;
+    private synchronized void raiseLevelTo(Level newLevel) {
+        if (lossLevel.compareTo(newLevel) < 0) {
+            lossLevel = newLevel;
         }
     }
 
     /// Called before this node follows a master.
-    public void beforeReplicating() {
+    public void countSkippedWritesAsLoss() {
         if (hasSkippedWritesInLoad) {
             raiseLevelTo(Level.SOME);
         }
@@ -57,7 +57,7 @@ public final class MissingWrites {
     /// Called before this node becomes the master.
     ///
     /// @throws IOException if it would replace its append-only file by an empty one
-    public void beforeBecomingMaster() throws IOException {
+    public void requireFitToBecomeMaster() throws IOException {
         if (lossLevel == Level.ALL_UNTIL_RESTART) {
             throw new IOException("this node could not replay its append-only file: restart it to load its data");
         }
@@ -65,24 +65,24 @@ public final class MissingWrites {
 
     /// Accepts the loss: from now on, this node's data is the shard's data. Called when this node becomes the master
     /// although it lacks a write, before it serves clients.
-    public void acceptLoss(long journalEnd) {
+    public void acceptLoss(long journalEndPosition) {
         clear();
-        earliestResumePosition = journalEnd;
+        earliestPartialSyncPosition = journalEndPosition;
     }
 
     /// Called when all data is replaced.
     public synchronized void clear() {
         lossLevel = Level.NONE;
         hasSkippedWritesInLoad = false;
-        earliestResumePosition = 0;
+        earliestPartialSyncPosition = 0;
     }
 
-    public boolean hasAny() {
+    public boolean areWritesMissing() {
         return lossLevel != Level.NONE;
     }
 
     /// Whether a replica is empty because it has deleted its data, and could not load the append-only file again.
-    public boolean isDataLost() {
+    public boolean isAllDataLost() {
         return lossLevel.compareTo(Level.ALL) >= 0;
     }
 
@@ -92,7 +92,7 @@ public final class MissingWrites {
 
     /// The earliest journal position from which a replica may resume. A replica at an earlier position may have a write
     /// that this node has dropped.
-    public long earliestResumePosition() {
-        return earliestResumePosition;
+    public long earliestPartialSyncPosition() {
+        return earliestPartialSyncPosition;
     }
 }

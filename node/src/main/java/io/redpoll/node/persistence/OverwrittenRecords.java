@@ -24,37 +24,37 @@ import org.jspecify.annotations.Nullable;
 final class OverwrittenRecords<T extends SnapshotSink> {
     private static final int GROWTH_REPORT_STEP_BYTES = 1 << 20;
 
-    private final Buffer smallValues;
-    private final Buffer largeValues;
+    private final Buffer smallValueBuffer;
+    private final Buffer largeValueBuffer;
     private final ToLongFunction<T> pendingBytesOf;
 
     private volatile boolean hasOverflowed;
     private volatile boolean isClosed;
     private volatile LongConsumer growthListener = size -> {};
 
-    /// @param newPart gets the purpose for a [TemporaryFile]
+    /// @param newEncoderForFilePrefix gets the purpose for a [TemporaryFile]
     /// @param pendingBytesOf the number of bytes in a part that were not taken yet
-    OverwrittenRecords(Function<String, T> newPart, ToLongFunction<T> pendingBytesOf) {
-        this.smallValues = new Buffer(newPart.apply("old-values-"));
-        this.largeValues = new Buffer(newPart.apply("large-old-values-"));
+    OverwrittenRecords(Function<String, T> newEncoderForFilePrefix, ToLongFunction<T> pendingBytesOf) {
+        this.smallValueBuffer = new Buffer(newEncoderForFilePrefix.apply("old-values-"));
+        this.largeValueBuffer = new Buffer(newEncoderForFilePrefix.apply("large-old-values-"));
         this.pendingBytesOf = pendingBytesOf;
     }
 
     private final class Buffer implements SnapshotSink {
-        final T part;
+        final T recordEncoder;
         volatile long pendingBytes;
         volatile long largestRecordBytes;
-        private long reportedBytes;
+        private long lastReportedPendingBytes;
 
-        Buffer(T part) {
-            this.part = part;
+        Buffer(T recordEncoder) {
+            this.recordEncoder = recordEncoder;
         }
 
         @Override
         public synchronized void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-            if (hasRoom()) {
+            if (checkRoomOrMarkOverflow()) {
                 try {
-                    part.onString(database, key, value, expiresAtMs, mark);
+                    recordEncoder.onString(database, key, value, expiresAtMs, mark);
                     updatePendingBytes();
                 } catch (OutOfMemoryError
                         | UncheckedIOException
@@ -67,9 +67,9 @@ final class OverwrittenRecords<T extends SnapshotSink> {
         @Override
         public synchronized void onCollection(
                 int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            if (hasRoom()) {
+            if (checkRoomOrMarkOverflow()) {
                 try {
-                    part.onCollection(database, key, value, expiresAtMs, mark);
+                    recordEncoder.onCollection(database, key, value, expiresAtMs, mark);
                     updatePendingBytes();
                 } catch (OutOfMemoryError | UncheckedIOException | BufferTooLongException e) {
                     hasOverflowed = true;
@@ -79,47 +79,47 @@ final class OverwrittenRecords<T extends SnapshotSink> {
 
         /// Called after a record was added.
         private void updatePendingBytes() {
-            long now = pendingBytesOf.applyAsLong(part);
-            if (now - pendingBytes > largestRecordBytes) {
-                largestRecordBytes = now - pendingBytes;
+            long newPendingBytes = pendingBytesOf.applyAsLong(recordEncoder);
+            if (newPendingBytes - pendingBytes > largestRecordBytes) {
+                largestRecordBytes = newPendingBytes - pendingBytes;
             }
-            pendingBytes = now;
-            if (Math.abs(totalPendingBytes() - reportedBytes) >= GROWTH_REPORT_STEP_BYTES) {
-                reportedBytes = totalPendingBytes();
-                growthListener.accept(reportedBytes);
+            pendingBytes = newPendingBytes;
+            if (Math.abs(totalPendingBytes() - lastReportedPendingBytes) >= GROWTH_REPORT_STEP_BYTES) {
+                lastReportedPendingBytes = totalPendingBytes();
+                growthListener.accept(lastReportedPendingBytes);
             }
         }
 
-        synchronized <R> @Nullable R takePiece(Function<T, @Nullable R> take) {
-            var piece = take.apply(part);
-            pendingBytes = pendingBytesOf.applyAsLong(part);
-            return piece;
+        synchronized <R> @Nullable R takeEncodedChunk(Function<T, @Nullable R> extractChunk) {
+            var chunk = extractChunk.apply(recordEncoder);
+            pendingBytes = pendingBytesOf.applyAsLong(recordEncoder);
+            return chunk;
         }
     }
 
     SnapshotSink smallValueSink() {
-        return smallValues;
+        return smallValueBuffer;
     }
 
     SnapshotSink largeValueSink() {
-        return largeValues;
+        return largeValueBuffer;
     }
 
     /// Sets a listener for the [#totalPendingBytes()]. It is called when the size has changed by a megabyte or
     /// more.
     void setGrowthListener(LongConsumer listener) {
         growthListener = listener;
-        forEachPart(_ -> {}); // waits for calls of the former listener
+        forEachEncoder(_ -> {}); // waits for calls of the former listener
     }
 
     /// The number of bytes that were not taken yet, without a record that is being added.
     long totalPendingBytes() {
-        return smallValues.pendingBytes + largeValues.pendingBytes;
+        return smallValueBuffer.pendingBytes + largeValueBuffer.pendingBytes;
     }
 
-    private boolean hasRoom() {
+    private boolean checkRoomOrMarkOverflow() {
         // The largest record is not counted, so that a single record may exceed the limit.
-        if (totalPendingBytes() - Math.max(smallValues.largestRecordBytes, largeValues.largestRecordBytes)
+        if (totalPendingBytes() - Math.max(smallValueBuffer.largestRecordBytes, largeValueBuffer.largestRecordBytes)
                 >= SnapshotEncoder.PENDING_BYTES_MAX) {
             hasOverflowed = true;
         }
@@ -127,29 +127,29 @@ final class OverwrittenRecords<T extends SnapshotSink> {
     }
 
     /// Takes a piece from a wanted part, the fuller one first; null if none has one.
-    <R> @Nullable R takePiece(Predicate<T> isWanted, Function<T, @Nullable R> take) {
-        for (var buffer : largeValues.pendingBytes > smallValues.pendingBytes
-                ? List.of(largeValues, smallValues)
-                : List.of(smallValues, largeValues)) {
-            var piece = isWanted.test(buffer.part) ? buffer.takePiece(take) : null;
-            if (piece != null) {
-                return piece;
+    <R> @Nullable R takeEncodedChunk(Predicate<T> isWanted, Function<T, @Nullable R> extractChunk) {
+        for (var buffer : largeValueBuffer.pendingBytes > smallValueBuffer.pendingBytes
+                ? List.of(largeValueBuffer, smallValueBuffer)
+                : List.of(smallValueBuffer, largeValueBuffer)) {
+            var chunk = isWanted.test(buffer.recordEncoder) ? buffer.takeEncodedChunk(extractChunk) : null;
+            if (chunk != null) {
+                return chunk;
             }
         }
         return null;
     }
 
     /// The sum of a number of each part.
-    long sumOverParts(ToLongFunction<T> number) {
+    long sumOverEncoders(ToLongFunction<T> counterGetter) {
         long[] sum = {0};
-        forEachPart(part -> sum[0] += number.applyAsLong(part));
+        forEachEncoder(part -> sum[0] += counterGetter.applyAsLong(part));
         return sum[0];
     }
 
-    void forEachPart(Consumer<T> action) {
-        for (var buffer : List.of(smallValues, largeValues)) {
+    void forEachEncoder(Consumer<T> action) {
+        for (var buffer : List.of(smallValueBuffer, largeValueBuffer)) {
             synchronized (buffer) {
-                action.accept(buffer.part);
+                action.accept(buffer.recordEncoder);
             }
         }
     }
@@ -159,11 +159,11 @@ final class OverwrittenRecords<T extends SnapshotSink> {
     }
 
     /// Frees the parts, and drops all further records.
-    void close(Consumer<T> free) {
+    void close(Consumer<T> releaseEncoder) {
         isClosed = true;
-        for (var buffer : List.of(smallValues, largeValues)) {
+        for (var buffer : List.of(smallValueBuffer, largeValueBuffer)) {
             synchronized (buffer) {
-                free.accept(buffer.part);
+                releaseEncoder.accept(buffer.recordEncoder);
                 buffer.pendingBytes = 0;
             }
         }

@@ -22,14 +22,14 @@ import java.util.concurrent.Executor;
 
 /// Commands that save data to files: SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE.
 public final class PersistenceCommands implements Family {
-    private final Rewriter rewriter;
-    private final Saver saver;
+    private final Rewriter aofRewriter;
+    private final Saver rdbSaver;
     private final Executor backgroundExecutor;
 
     /// @param backgroundExecutor runs commands that wait for the disk
-    public PersistenceCommands(Rewriter rewriter, Saver saver, Executor backgroundExecutor) {
-        this.rewriter = rewriter;
-        this.saver = saver;
+    public PersistenceCommands(Rewriter aofRewriter, Saver rdbSaver, Executor backgroundExecutor) {
+        this.aofRewriter = aofRewriter;
+        this.rdbSaver = rdbSaver;
         this.backgroundExecutor = backgroundExecutor;
     }
 
@@ -46,11 +46,11 @@ public final class PersistenceCommands implements Family {
     /// Replies with a status message, or with an error if a rewrite is in progress. If `appendonly` is off, the
     /// resulting files contain the data of that moment.
     void bgrewriteaof(Call call) {
-        if (!rewriter.isRunning() && rewriter.isRateLimited()) {
+        if (!aofRewriter.isRunning() && aofRewriter.isRateLimited()) {
             throw CommandException.error(
                     "Can't execute an AOF background rewriting: too many have failed, try again later");
         }
-        if (!rewriter.requestRewrite()) {
+        if (!aofRewriter.requestRewrite()) {
             throw CommandException.REWRITE_IN_PROGRESS;
         }
         call.reply().simple("Background append only file rewriting started");
@@ -63,23 +63,23 @@ public final class PersistenceCommands implements Family {
 
     /// Replies with OK when the file is on disk. Other clients are served meanwhile.
     void save(Call call) {
-        if (saver.isRunning()) {
+        if (rdbSaver.isRunning()) {
             throw CommandException.SAVE_IN_PROGRESS;
         }
         var session = call.session();
-        var work = BackgroundWork.chargeHeapOrRefuse(0);
+        var workPermit = BackgroundWork.chargeHeapOrRefuse(0);
         session.beginWait(() -> {});
         backgroundExecutor.execute(() -> {
-            boolean saved;
+            boolean hasSucceeded;
             try {
-                saved = saver.saveBlocking();
+                hasSucceeded = rdbSaver.saveBlocking();
             } catch (RuntimeException | Error bug) {
-                work.release();
+                workPermit.release();
                 throw bug;
             }
-            work.releaseAndReplyOnClientLoop(
+            workPermit.releaseAndReplyOnClientLoop(
                     session.connection(),
-                    () -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
+                    () -> session.replyAndWake(hasSucceeded ? RespWriter::ok : reply -> reply.error("ERR")));
         });
     }
 
@@ -93,17 +93,17 @@ public final class PersistenceCommands implements Family {
     /// instead. CANCEL cancels a save that is in progress or scheduled.
     void bgsave(Call call) {
         if (call.count() == 2 && call.at(1).is("CANCEL")) {
-            if (!saver.cancelBackgroundSave()) {
+            if (!rdbSaver.cancelBackgroundSave()) {
                 throw CommandException.error("Background saving is currently not in progress or scheduled");
             }
             call.reply().simple("Background saving cancelled");
             return;
         }
-        boolean mayWait = call.count() > 1;
-        if (call.count() > 2 || (mayWait && !call.at(1).is("SCHEDULE"))) {
+        boolean hasScheduleOption = call.count() > 1;
+        if (call.count() > 2 || (hasScheduleOption && !call.at(1).is("SCHEDULE"))) {
             throw CommandException.SYNTAX;
         }
-        if (saver.isRunning()) {
+        if (rdbSaver.isRunning()) {
             throw CommandException.SAVE_IN_PROGRESS;
         }
         // As in Redis, a transaction only schedules the save (rdb.c, bgsaveCommand). Here, the reason is that a
@@ -112,21 +112,21 @@ public final class PersistenceCommands implements Family {
         if (!isTransaction && tryStartBackgroundSave(call.session())) {
             return;
         }
-        if (!mayWait && !isTransaction) {
+        if (!hasScheduleOption && !isTransaction) {
             throw CommandException.SNAPSHOT_IN_PROGRESS;
         }
-        saver.scheduleBackgroundSave();
+        rdbSaver.scheduleBackgroundSave();
         call.reply().simple("Background saving scheduled");
     }
 
     private boolean tryStartBackgroundSave(Session session) {
-        boolean begun = saver.tryStartBackgroundSave(() -> session.connection()
+        boolean hasStarted = rdbSaver.tryStartBackgroundSave(() -> session.connection()
                 .execute(() -> session.replyAndWake(reply -> reply.simple("Background saving started"))));
-        if (begun) {
+        if (hasStarted) {
             session.beginWait(
                     () -> {}); // the event loop that runs this will also run the task with the reply, but later
         }
-        return begun;
+        return hasStarted;
     }
 
     final Command lastsave = runs("lastsave", LOADING, STALE, FAST)
@@ -138,6 +138,6 @@ public final class PersistenceCommands implements Family {
 
     /// Replies with the Unix time in seconds of the last RDB save, or of the node's start if there was none.
     void lastsave(Call call) {
-        call.reply().integer(saver.lastSavedAtMs() / 1000);
+        call.reply().integer(rdbSaver.lastSavedAtMs() / 1000);
     }
 }

@@ -31,13 +31,13 @@ final class PieceQueue implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PieceQueue.class.getName());
 
     /// This much always stays in memory, so that a snapshot of small values needs no file.
-    private static final int MEMORY_BYTES_MIN = 2 * SnapshotEncoder.FLUSH_THRESHOLD_BYTES;
+    private static final int BYTES_ALWAYS_KEPT_IN_MEMORY = 2 * SnapshotEncoder.FLUSH_THRESHOLD_BYTES;
 
     /// The queue takes at most this fraction of the ceiling, and leaves as much free.
-    private static final int CEILING_SHARE_DIVISOR = 16;
+    private static final int CEILING_TO_QUEUE_MEMORY_RATIO = 16;
 
     /// The limit of the file, as a multiple of the ceiling. Commands repeat their key, so they have no other bound.
-    private static final int FILE_TO_CEILING_RATIO_MAX = 16;
+    private static final int SPILL_FILE_TO_CEILING_RATIO_MAX = 16;
 
     /// How long a large piece waits for memory that others have only reserved.
     private static final int RESERVATION_WAIT_MS_MAX = 1_000;
@@ -45,70 +45,74 @@ final class PieceQueue implements AutoCloseable {
     /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
     private static final ProcessMemoryLimit MACHINE_MEMORY_LIMIT = ProcessMemoryLimit.ofProcessOrMachine();
 
-    /// @param bytes null if the piece is in the file
-    private record Entry(@Nullable ByteBuf bytes, int length) {}
+    /// @param bufferIfInMemory null if the piece is in the file
+    private record Entry(@Nullable ByteBuf bufferIfInMemory, int length) {}
 
     private final Path spillPath;
-    private final MemoryCeiling ceiling;
+    private final MemoryCeiling memoryCeiling;
     private final MemoryReservation memoryReservation;
     private final Queue<Entry> entries = new ArrayDeque<>();
     private @Nullable FileChannel spillFile;
-    private long memoryBytes;
-    private long readPosition;
-    private long writePosition;
+    private long queuedBytesInMemory;
+    private long spillReadOffset;
+    private long spillWriteOffset;
 
-    /// @param purpose for the name of the file: see [TemporaryFile]
-    PieceQueue(Path directory, String purpose, MemoryCeiling ceiling) {
-        this.spillPath = TemporaryFile.tempPathIn(directory, purpose, "rdb");
-        this.ceiling = ceiling;
-        this.memoryReservation = new MemoryReservation(ceiling);
+    /// @param fileNamePrefix for the name of the file: see [TemporaryFile]
+    PieceQueue(Path directory, String fileNamePrefix, MemoryCeiling memoryCeiling) {
+        this.spillPath = TemporaryFile.tempPathIn(directory, fileNamePrefix, "rdb");
+        this.memoryCeiling = memoryCeiling;
+        this.memoryReservation = new MemoryReservation(memoryCeiling);
     }
 
     /// The length above which a string should be spread over several pieces. Four copies of a shorter one fit into the
     /// margin of the ceiling.
     long stringSplitThresholdBytes() {
-        long bytes = ceiling.bytes();
-        return bytes == 0 ? Long.MAX_VALUE : Math.min(bytes / CEILING_SHARE_DIVISOR / 4, (4 << 20) + bytes / 512);
+        long ceilingBytes = memoryCeiling.bytes();
+        return ceilingBytes == 0
+                ? Long.MAX_VALUE
+                : Math.min(ceilingBytes / CEILING_TO_QUEUE_MEMORY_RATIO / 4, (4 << 20) + ceilingBytes / 512);
     }
 
     /// Adds a piece. The queue owns it from now on, also if this fails.
-    void add(ByteBuf piece) {
+    void add(ByteBuf chunk) {
         memoryReservation.close();
-        int length = piece.readableBytes();
-        if (fitsInMemory(memoryBytes + length)) {
-            entries.add(new Entry(piece, length));
-            memoryBytes += length;
+        int length = chunk.readableBytes();
+        if (fitsInMemory(queuedBytesInMemory + length)) {
+            entries.add(new Entry(chunk, length));
+            queuedBytesInMemory += length;
             return;
         }
         try {
-            spillToFile(piece);
+            spillToFile(chunk);
             entries.add(new Entry(null, length));
         } catch (IOException e) {
-            throw failureException(e);
+            throw logAndCreateFailure(e);
         } finally {
-            piece.release();
+            chunk.release();
         }
     }
 
     private boolean fitsInMemory(long bytes) {
-        long share = ceiling.bytes() == 0
+        long memoryBudgetBytes = memoryCeiling.bytes() == 0
                 ? MACHINE_MEMORY_LIMIT.bufferBudgetBytes()
-                : ceiling.bytes() / CEILING_SHARE_DIVISOR;
-        return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && share <= ceiling.availableBytes());
+                : memoryCeiling.bytes() / CEILING_TO_QUEUE_MEMORY_RATIO;
+        return memoryBudgetBytes == 0
+                || bytes <= BYTES_ALWAYS_KEPT_IN_MEMORY
+                || (bytes <= memoryBudgetBytes && memoryBudgetBytes <= memoryCeiling.availableBytes());
     }
 
-    private void spillToFile(ByteBuf piece) throws IOException {
-        if (writePosition
-                > (ceiling.bytes() == 0
+    private void spillToFile(ByteBuf chunk) throws IOException {
+        if (spillWriteOffset
+                > (memoryCeiling.bytes() == 0
                         ? MACHINE_MEMORY_LIMIT.limitBytes()
-                        : FILE_TO_CEILING_RATIO_MAX * ceiling.bytes())) {
-            throw new IOException("the file has reached %d bytes".formatted(writePosition));
+                        : SPILL_FILE_TO_CEILING_RATIO_MAX * memoryCeiling.bytes())) {
+            throw new IOException("the file has reached %d bytes".formatted(spillWriteOffset));
         }
-        long end = writePosition;
-        while (piece.isReadable()) {
-            end += piece.readBytes(openSpillFileIfNeeded(), end, piece.readableBytes());
+        long endOffset = spillWriteOffset;
+        while (chunk.isReadable()) {
+            endOffset += chunk.readBytes(openSpillFileIfNeeded(), endOffset, chunk.readableBytes());
         }
-        writePosition = end;
+        spillWriteOffset = endOffset;
     }
 
     private FileChannel openSpillFileIfNeeded() throws IOException {
@@ -129,58 +133,59 @@ final class PieceQueue implements AutoCloseable {
 
     /// The bytes of all pieces, in memory and in the file.
     long totalBytes() {
-        return memoryBytes + writePosition - readPosition;
+        return queuedBytesInMemory + spillWriteOffset - spillReadOffset;
     }
 
     /// Removes the oldest piece, which the caller must release. The queue must not be empty.
-    ByteBuf remove() {
+    ByteBuf removeFirstChunk() {
         var entry = entries.remove();
-        var bytes = entry.bytes();
-        if (bytes == null) {
-            return readSpilledPiece(entry.length());
+        var buffer = entry.bufferIfInMemory();
+        if (buffer == null) {
+            return readSpilledChunk(entry.length());
         }
-        memoryBytes -= entry.length();
-        return bytes;
+        queuedBytesInMemory -= entry.length();
+        return buffer;
     }
 
-    private ByteBuf readSpilledPiece(int length) {
+    private ByteBuf readSpilledChunk(int length) {
         reserveMemoryFor(length);
-        var piece = GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, length);
+        var chunk = GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, length);
         try (memoryReservation) {
-            while (piece.isWritable()) {
-                if (piece.writeBytes(openSpillFileIfNeeded(), readPosition + piece.writerIndex(), piece.writableBytes())
+            while (chunk.isWritable()) {
+                if (chunk.writeBytes(
+                                openSpillFileIfNeeded(), spillReadOffset + chunk.writerIndex(), chunk.writableBytes())
                         < 0) {
                     throw new EOFException();
                 }
             }
         } catch (IOException e) {
-            piece.release();
-            throw failureException(e);
+            chunk.release();
+            throw logAndCreateFailure(e);
         }
-        readPosition += length;
-        if (readPosition == writePosition) {
-            readPosition = 0;
-            writePosition = 0;
+        spillReadOffset += length;
+        if (spillReadOffset == spillWriteOffset) {
+            spillReadOffset = 0;
+            spillWriteOffset = 0;
         }
-        return piece;
+        return chunk;
     }
 
     /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
-    void reserveMemoryFor(long pieceBytes) {
-        boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringSplitThresholdBytes();
-        for (int waitedMs = 0; isLarge && !memoryReservation.releaseAndTryReserve(pieceBytes); waitedMs++) {
-            if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
-                throw failureException("no memory for a command of %d bytes".formatted(pieceBytes));
+    void reserveMemoryFor(long chunkBytes) {
+        boolean isLarge = chunkBytes - BYTES_ALWAYS_KEPT_IN_MEMORY > stringSplitThresholdBytes();
+        for (int waitedMs = 0; isLarge && !memoryReservation.releaseAndTryReserve(chunkBytes); waitedMs++) {
+            if (waitedMs == RESERVATION_WAIT_MS_MAX || !memoryCeiling.hasRoom(chunkBytes)) {
+                throw logAndCreateFailure("no memory for a command of %d bytes".formatted(chunkBytes));
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
-    private UncheckedIOException failureException(IOException cause) {
-        return failureException("cannot buffer a large value in " + spillPath + ": " + ErrorText.of(cause));
+    private UncheckedIOException logAndCreateFailure(IOException cause) {
+        return logAndCreateFailure("cannot buffer a large value in " + spillPath + ": " + ErrorText.of(cause));
     }
 
-    private static UncheckedIOException failureException(String reason) {
+    private static UncheckedIOException logAndCreateFailure(String reason) {
         LOG.log(Level.WARNING, "The snapshot fails: {0}", reason);
         return new UncheckedIOException(reason, new IOException(reason));
     }
@@ -190,13 +195,13 @@ final class PieceQueue implements AutoCloseable {
     public void close() {
         memoryReservation.close();
         for (var entry = entries.poll(); entry != null; entry = entries.poll()) {
-            var bytes = entry.bytes();
-            if (bytes != null) {
-                bytes.release();
+            var buffer = entry.bufferIfInMemory();
+            if (buffer != null) {
+                buffer.release();
             }
         }
-        memoryBytes = 0;
-        readPosition = writePosition;
+        queuedBytesInMemory = 0;
+        spillReadOffset = spillWriteOffset;
         try {
             if (spillFile != null) {
                 spillFile.close();

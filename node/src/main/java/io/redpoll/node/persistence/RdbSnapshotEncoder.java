@@ -32,27 +32,27 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     private static final int NO_DATABASE = -1;
 
     /// Somewhat more than the usual size of a piece.
-    private static final int BUFFER_BYTES = SnapshotFileWriter.PIECE_BYTES + (64 << 10);
+    private static final int BUFFER_BYTES = SnapshotFileWriter.CHUNK_BYTES + (64 << 10);
 
     /// A buffer that has reached this size is continued in a new buffer, because a large value may not fit into a
     /// single one.
-    private static final int SPLIT_THRESHOLD_BYTES = 16 << 20;
+    private static final int CHUNK_BYTES_MAX = 16 << 20;
 
-    /// Replaces [#SPLIT_THRESHOLD_BYTES] if the process has a memory limit.
-    private static final int SPLIT_BYTES_IF_MEMORY_LIMITED = 1 << 20;
+    /// Replaces [#CHUNK_BYTES_MAX] if the process has a memory limit.
+    private static final int CHUNK_BYTES_WITH_CEILING_MAX = 1 << 20;
 
     private final Keyspace keyspace;
     private final RdbVersion version;
     private final boolean savesIdleTime;
-    private final boolean savesFrequency;
+    private final boolean savesLfuCounter;
     private final long[] keyCountByDb;
     private final long[] volatileKeyCountByDb;
     private final AtomicIntegerArray hasResizeHintByDb;
     private final AtomicLong recordCount = new AtomicLong();
-    private final NativeBytes textBytes = new NativeBytes();
+    private final NativeBytes auxTextBuffer = new NativeBytes();
 
     /// Used by the thread that runs the snapshot.
-    private final Part snapshotThreadPart;
+    private final Part scanThreadEncoder;
 
     /// Used by all other threads.
     private final OverwrittenRecords<Part> overwrittenRecords;
@@ -61,7 +61,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     private final @Nullable RdbWriter compressingWriter;
 
     /// The part with the rest of a value, if the last piece ended within it. Used by the thread that takes pieces.
-    private @Nullable Part unfinishedPart;
+    private @Nullable Part encoderWithSplitValue;
 
     /// @param policy determines whether the file contains when or how often keys were used
     /// @param version the version of the RDB format
@@ -73,76 +73,76 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             RdbVersion version,
             Path directory,
             MemoryCeiling ceiling) {
-        int splitBytes = ceiling.bytes() == 0 ? SPLIT_THRESHOLD_BYTES : SPLIT_BYTES_IF_MEMORY_LIMITED;
-        this.snapshotThreadPart = new Part(new PieceQueue(directory, "values-", ceiling), splitBytes);
+        int chunkBytesMax = ceiling.bytes() == 0 ? CHUNK_BYTES_MAX : CHUNK_BYTES_WITH_CEILING_MAX;
+        this.scanThreadEncoder = new Part(new PieceQueue(directory, "values-", ceiling), chunkBytesMax);
         this.overwrittenRecords = new OverwrittenRecords<>(
-                purpose -> new Part(new PieceQueue(directory, purpose, ceiling), splitBytes), Part::size);
+                purpose -> new Part(new PieceQueue(directory, purpose, ceiling), chunkBytesMax), Part::pendingBytes);
         this.version = version;
         this.keyspace = keyspace;
-        this.savesFrequency = policy.tracksFrequency();
+        this.savesLfuCounter = policy.tracksFrequency();
         this.savesIdleTime = policy.tracksRecency();
         this.keyCountByDb = new long[keyspace.databaseCount()];
         this.volatileKeyCountByDb = new long[keyspace.databaseCount()];
         this.hasResizeHintByDb = new AtomicIntegerArray(keyspace.databaseCount());
         this.compressingWriter =
                 compresses ? new RdbWriter().withInitialBytes(BUFFER_BYTES).withCompression(true) : null;
-        snapshotThreadPart.writer.withRecordingOfStringRanges(compresses);
-        overwrittenRecords.forEachPart(part -> part.writer.withRecordingOfStringRanges(compresses));
+        scanThreadEncoder.writer.withRecordingOfStringRanges(compresses);
+        overwrittenRecords.forEachEncoder(part -> part.writer.withRecordingOfStringRanges(compresses));
     }
 
     /// Bytes that are being collected.
     private final class Part implements SnapshotSink {
         final RdbWriter writer = new RdbWriter().withInitialBytes(BUFFER_BYTES);
-        private final PieceQueue fullPieces;
+        private final PieceQueue fullChunks;
         private int selectedDatabase = NO_DATABASE;
 
-        Part(PieceQueue fullPieces, int splitBytes) {
-            this.fullPieces = fullPieces;
-            writer.withSplitting(splitBytes, fullPieces.stringSplitThresholdBytes(), this::enqueue);
+        Part(PieceQueue fullChunks, int chunkBytesMax) {
+            this.fullChunks = fullChunks;
+            writer.withSplitting(chunkBytesMax, fullChunks.stringSplitThresholdBytes(), this::enqueue);
         }
 
         /// Appends the positions of the strings and their number to the bytes, because they could fill the heap.
         private void enqueue(RdbWriter.Piece piece) {
             int capacity = piece.bytes.writerIndex() + (piece.compressibleRanges.length + 1) * Integer.BYTES;
             var bytes = GrowingBuffers.resize(piece.bytes, capacity);
-            for (int number : piece.compressibleRanges) {
-                bytes.writeInt(number);
+            for (int rangeValue : piece.compressibleRanges) {
+                bytes.writeInt(rangeValue);
             }
-            fullPieces.add(bytes.writeInt(piece.compressibleRanges.length));
+            fullChunks.add(bytes.writeInt(piece.compressibleRanges.length));
         }
 
         private RdbWriter.Piece dequeue() {
-            var bytes = fullPieces.remove();
-            var strings = new int[bytes.getInt(bytes.writerIndex() - Integer.BYTES)];
-            int end = bytes.writerIndex() - (strings.length + 1) * Integer.BYTES;
-            Arrays.setAll(strings, i -> bytes.getInt(end + i * Integer.BYTES));
-            return new RdbWriter.Piece(bytes.writerIndex(end), strings);
+            var bytes = fullChunks.removeFirstChunk();
+            var compressibleRanges = new int[bytes.getInt(bytes.writerIndex() - Integer.BYTES)];
+            int dataEndIndex = bytes.writerIndex() - (compressibleRanges.length + 1) * Integer.BYTES;
+            Arrays.setAll(compressibleRanges, i -> bytes.getInt(dataEndIndex + i * Integer.BYTES));
+            return new RdbWriter.Piece(bytes.writerIndex(dataEndIndex), compressibleRanges);
         }
 
-        long size() {
-            return fullPieces.totalBytes() + writer.size();
+        long pendingBytes() {
+            return fullChunks.totalBytes() + writer.size();
         }
 
         @Override
         public boolean shouldEndBatch() {
-            return size() >= FLUSH_THRESHOLD_BYTES;
+            return pendingBytes() >= FLUSH_THRESHOLD_BYTES;
         }
 
         @Override
-        public void onString(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
-            writeRecordPrefix(keysDatabase, expiresAtMs, mark);
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int accessMark) {
+            writeRecordPrefix(database, expiresAtMs, accessMark);
             writer.writeEntry(key, value);
         }
 
         @Override
-        public void onCollection(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            writeRecordPrefix(keysDatabase, expiresAtMs, mark);
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int accessMark) {
+            writeRecordPrefix(database, expiresAtMs, accessMark);
             writer.writeEntry(key, value);
         }
 
-        private void writeRecordPrefix(int keysDatabase, long expiresAtMs, int mark) {
-            if (keysDatabase != selectedDatabase) {
-                writeSelectDatabase(keysDatabase);
+        private void writeRecordPrefix(int database, long expiresAtMs, int accessMark) {
+            if (database != selectedDatabase) {
+                writeSelectDatabase(database);
             }
             if (expiresAtMs != Strings.NO_EXPIRY) {
                 writer.writeByte(RdbOpcode.EXPIRES_MS);
@@ -150,78 +150,83 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             }
             if (savesIdleTime) {
                 writer.writeByte(RdbOpcode.IDLE_SECONDS);
-                writer.writeLength(keyspace.idleSeconds(mark));
-            } else if (savesFrequency) {
+                writer.writeLength(keyspace.idleSeconds(accessMark));
+            } else if (savesLfuCounter) {
                 writer.writeByte(RdbOpcode.LFU_FREQUENCY);
-                writer.writeByte(keyspace.lfuCounter(mark));
+                writer.writeByte(keyspace.lfuCounter(accessMark));
             }
             recordCount.incrementAndGet();
         }
 
-        private void writeSelectDatabase(int number) {
+        private void writeSelectDatabase(int database) {
             writer.writeByte(RdbOpcode.SELECT_DATABASE);
-            writer.writeLength(number);
-            selectedDatabase = number;
-            if (hasResizeHintByDb.compareAndSet(number, 0, 1)) {
+            writer.writeLength(database);
+            selectedDatabase = database;
+            if (hasResizeHintByDb.compareAndSet(database, 0, 1)) {
                 writer.writeByte(RdbOpcode.RESIZE_DATABASE);
-                writer.writeLength(keyCountByDb[number]);
-                writer.writeLength(volatileKeyCountByDb[number]);
+                writer.writeLength(keyCountByDb[database]);
+                writer.writeLength(volatileKeyCountByDb[database]);
             }
         }
 
         /// Takes the next piece of the written bytes. The piece after it begins with its database number, unless this
         /// piece ends in the middle of a value.
-        RdbWriter.@Nullable Piece takePiece() {
-            if (!fullPieces.isEmpty()) {
-                unfinishedPart = this;
+        RdbWriter.@Nullable Piece takeNextChunk() {
+            if (!fullChunks.isEmpty()) {
+                encoderWithSplitValue = this;
                 return dequeue();
             }
-            unfinishedPart = null;
+            encoderWithSplitValue = null;
             selectedDatabase = NO_DATABASE;
             return writer.extractPiece();
         }
 
         void close() {
             writer.close();
-            fullPieces.close();
+            fullChunks.close();
         }
     }
 
     /// Writes everything that precedes the keys. Called at the moment of the snapshot.
     ///
     /// @param redisVersion the server version that is written into the file
-    /// @param base the rewrite for which the file is the base; null for a separate file
-    /// @param position the journal position for [SavedPosition]; empty to leave it out
-    /// @param libraries source texts of the libraries of functions
-    void writeHeader(String redisVersion, long nowMs, @Nullable Rewrite base, String position, List<byte[]> libraries) {
+    /// @param aofRewrite the rewrite for which the file is the base; null for a separate file
+    /// @param savedPositionText the journal position for [SavedPosition]; empty to leave it out
+    /// @param librarySources source texts of the libraries of functions
+    void writeHeader(
+            String redisVersion,
+            long nowMs,
+            @Nullable Rewrite aofRewrite,
+            String savedPositionText,
+            List<byte[]> librarySources) {
         for (int i = 0; i < keyCountByDb.length; i++) {
             keyCountByDb[i] = keyspace.keyCount(i);
             volatileKeyCountByDb[i] = keyspace.volatileKeyCount(i);
         }
-        overwrittenRecords.forEachPart(part -> part.writer.withVersion(version, nowMs));
-        var writer = snapshotThreadPart.writer.withVersion(version, nowMs);
+        overwrittenRecords.forEachEncoder(part -> part.writer.withVersion(version, nowMs));
+        var writer = scanThreadEncoder.writer.withVersion(version, nowMs);
         writer.writeHeader();
-        if (base != null) {
+        if (aofRewrite != null) {
             writer.writeByte(RdbOpcode.AUX_FIELD);
             writer.writePlainString(utf8Slice(Rewrite.RDB_AUX_FIELD_NAME));
-            writer.writePlainString(utf8Slice(base.rdbAuxFieldValue()));
+            writer.writePlainString(utf8Slice(aofRewrite.rdbAuxFieldValue()));
         }
         writeAuxField("redis-ver", redisVersion);
         writeAuxField("redis-bits", "64");
         writeAuxField("ctime", Long.toString(nowMs / 1000));
         writeAuxField("used-mem", Long.toString(keyspace.usedMemory()));
-        writeAuxField("aof-base", base != null ? "1" : "0");
-        if (!position.isEmpty()) {
-            writeAuxField(SavedPosition.AUX_FIELD_NAME, position);
+        writeAuxField("aof-base", aofRewrite != null ? "1" : "0");
+        if (!savedPositionText.isEmpty()) {
+            writeAuxField(SavedPosition.AUX_FIELD_NAME, savedPositionText);
         }
-        for (var library : libraries) {
+        for (var library : librarySources) {
             writer.writeByte(RdbOpcode.FUNCTION_LIBRARY);
             writer.writePlainString(library);
         }
     }
 
     private void writeAuxField(String name, String value) {
-        var writer = snapshotThreadPart.writer;
+        var writer = scanThreadEncoder.writer;
         writer.writeByte(RdbOpcode.AUX_FIELD);
         writer.writeString(utf8Slice(name));
         writer.writeString(utf8Slice(value));
@@ -229,12 +234,12 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// The text in UTF-8; valid until the next call.
     private Slice utf8Slice(String text) {
-        return textBytes.copyOf(text.getBytes(StandardCharsets.UTF_8));
+        return auxTextBuffer.copyOf(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public SnapshotSink forScanThread() {
-        return snapshotThreadPart;
+        return scanThreadEncoder;
     }
 
     @Override
@@ -243,23 +248,23 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     }
 
     @Override
-    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        overwrittenRecords.smallValueSink().onString(database, key, value, expiresAtMs, mark);
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int accessMark) {
+        overwrittenRecords.smallValueSink().onString(database, key, value, expiresAtMs, accessMark);
     }
 
     @Override
-    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        overwrittenRecords.smallValueSink().onCollection(database, key, value, expiresAtMs, mark);
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int accessMark) {
+        overwrittenRecords.smallValueSink().onCollection(database, key, value, expiresAtMs, accessMark);
     }
 
     @Override
     public void writeTrailer() {
-        snapshotThreadPart.writer.writeByte(RdbOpcode.END_OF_FILE);
+        scanThreadEncoder.writer.writeByte(RdbOpcode.END_OF_FILE);
     }
 
     @Override
     public long pendingBytes() {
-        return snapshotThreadPart.size() + overwrittenRecords.totalPendingBytes();
+        return scanThreadEncoder.pendingBytes() + overwrittenRecords.totalPendingBytes();
     }
 
     @Override
@@ -276,21 +281,21 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// to wait for the compression.
     @Override
     public @Nullable ByteBuf takePendingBytes() {
-        var piece = overwrittenRecords.takePiece(part -> part == unfinishedPart, Part::takePiece);
-        if (piece == null) {
-            piece = snapshotThreadPart.takePiece();
+        var chunk = overwrittenRecords.takeEncodedChunk(part -> part == encoderWithSplitValue, Part::takeNextChunk);
+        if (chunk == null) {
+            chunk = scanThreadEncoder.takeNextChunk();
         }
-        if (piece == null) {
-            piece = overwrittenRecords.takePiece(_ -> true, Part::takePiece);
+        if (chunk == null) {
+            chunk = overwrittenRecords.takeEncodedChunk(_ -> true, Part::takeNextChunk);
         }
-        if (piece == null) {
+        if (chunk == null) {
             return null;
         }
-        var bytes = piece.bytes;
-        if (compressingWriter == null || piece.compressibleRanges.length == 0) {
+        var bytes = chunk.bytes;
+        if (compressingWriter == null || chunk.compressibleRanges.length == 0) {
             return bytes;
         }
-        compressingWriter.copyAndCompress(bytes.memoryAddress(), bytes.readableBytes(), piece.compressibleRanges);
+        compressingWriter.copyAndCompress(bytes.memoryAddress(), bytes.readableBytes(), chunk.compressibleRanges);
         bytes.release();
         return compressingWriter.takeBuffer();
     }
@@ -307,14 +312,14 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// How many hashes were written without the times at which their fields expire.
     long hashesWithLostFieldExpiry() {
-        return snapshotThreadPart.writer.hashesWithDroppedTtls()
-                + overwrittenRecords.sumOverParts(part -> part.writer.hashesWithDroppedTtls());
+        return scanThreadEncoder.writer.hashesWithDroppedTtls()
+                + overwrittenRecords.sumOverEncoders(part -> part.writer.hashesWithDroppedTtls());
     }
 
     @Override
     public void close() {
         overwrittenRecords.close(Part::close);
-        snapshotThreadPart.close();
+        scanThreadEncoder.close();
         if (compressingWriter != null) {
             compressingWriter.close();
         }

@@ -26,7 +26,7 @@ public final class ReceivedCommands implements AutoCloseable {
     }
 
     /// Selects database 0 for the commands that follow.
-    public void selectDefaultDatabase() throws IOException {
+    public void appendSelectOfDatabaseZero() throws IOException {
         file.writeAll("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
     }
 
@@ -37,18 +37,18 @@ public final class ReceivedCommands implements AutoCloseable {
     /// Applies all commands.
     public void applyTo(Applier applier) throws IOException {
         try (var arena = Arena.ofConfined()) {
-            var all = disk.map(path, arena);
-            long end = all.address() + all.byteSize();
+            var mappedFile = disk.map(path, arena);
+            long endAddress = mappedFile.address() + mappedFile.byteSize();
             applier.begin();
-            long room = APPLY_CHUNK_BYTES;
-            for (long at = all.address(); at < end; ) {
-                int part = (int) Math.min(room, end - at);
-                int done = applier.applyCompleteCommands(at, part);
-                if (done == 0 && (part == end - at || part == Integer.MAX_VALUE)) {
+            long windowBytes = APPLY_CHUNK_BYTES;
+            for (long address = mappedFile.address(); address < endAddress; ) {
+                int offeredBytes = (int) Math.min(windowBytes, endAddress - address);
+                int appliedBytes = applier.applyCompleteCommands(address, offeredBytes);
+                if (appliedBytes == 0 && (offeredBytes == endAddress - address || offeredBytes == Integer.MAX_VALUE)) {
                     throw new IOException("the snapshot ends in the middle of a command");
                 }
-                room = done == 0 ? Math.min(2 * room, Integer.MAX_VALUE) : APPLY_CHUNK_BYTES;
-                at += done;
+                windowBytes = appliedBytes == 0 ? Math.min(2 * windowBytes, Integer.MAX_VALUE) : APPLY_CHUNK_BYTES;
+                address += appliedBytes;
             }
         }
     }

@@ -39,7 +39,7 @@ public final class Recovery implements AutoCloseable {
     private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
-    private final StoredLibraries libraries;
+    private final StoredLibraries functionLibraries;
     private final Supplier<Keyspace> keyspaceFactory;
 
     private final MissingWrites missingWrites = new MissingWrites();
@@ -64,7 +64,7 @@ public final class Recovery implements AutoCloseable {
             Journal journal,
             Clock clock,
             Appliers appliers,
-            StoredLibraries libraries,
+            StoredLibraries functionLibraries,
             Supplier<Keyspace> keyspaceFactory,
             Consumer<IOException> onFatalError) {
         this.shardId = shardId;
@@ -73,7 +73,7 @@ public final class Recovery implements AutoCloseable {
         this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
-        this.libraries = libraries;
+        this.functionLibraries = functionLibraries;
         this.keyspaceFactory = keyspaceFactory;
         rdbPositions = new RdbPositions(journal, () -> servingState.slotMap().ownNodeId() + "/" + shardId.get());
         appendOnlyFile = new AppendOnlyFile(config, shardId, disk, journal, clock, onFatalError);
@@ -83,7 +83,7 @@ public final class Recovery implements AutoCloseable {
                 servingState,
                 clock,
                 appliers,
-                libraries,
+                functionLibraries,
                 appendOnlyFile,
                 rdbPositions,
                 missingWrites);
@@ -92,7 +92,7 @@ public final class Recovery implements AutoCloseable {
                 servingState,
                 keyspace,
                 journal,
-                libraries,
+                functionLibraries,
                 appendOnlyFile,
                 loader,
                 missingWrites,
@@ -106,51 +106,51 @@ public final class Recovery implements AutoCloseable {
     /// @return what was found in the append-only file; null if `appendonly` is off
     /// @throws IOException if the files cannot be used as they are; the message says what to do
     public @Nullable AofLoadResult recoverAtStartup(Replay.Compaction compaction) throws IOException {
-        var loaded = loadAofOrRdb(compaction);
+        var aofLoadResult = loadAofOrRdb(compaction);
         keyspace.notifyLoaded();
         rdbPositions.onStartupLoadDone();
-        appendOnlyFile.applyDeferredSettings();
+        appendOnlyFile.applyDeferredConfigChanges();
         loader.onStartupLoadDone(compaction);
-        return loaded;
+        return aofLoadResult;
     }
 
     private @Nullable AofLoadResult loadAofOrRdb(Replay.Compaction compaction) throws IOException {
-        TemporaryFile.deleteAbandoned(disk, appendOnlyFile.config().dataDirectory());
-        var snapshot = snapshotConfig.get();
+        TemporaryFile.deleteLeftoverFiles(disk, appendOnlyFile.config().dataDirectory());
+        var rdbConfig = snapshotConfig.get();
         if (!appendOnlyFile.config().isAofEnabled()) {
             new OutdatedMark(appendOnlyFile.config(), disk).writeOrWarn(shardId.get());
-            if (disk.exists(snapshot.rdbPath())) {
-                loader.loadRdb(snapshot, keyspace);
+            if (disk.exists(rdbConfig.rdbPath())) {
+                loader.loadRdb(rdbConfig, keyspace);
                 rdbPositions.resumeJournalAtLoadedPosition();
             }
             return null;
         }
-        var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, snapshot.rdbPath());
-        var base = upgrade.createBaseFromOldFiles();
-        if (base != null) {
-            LOG.log(Level.INFO, "There is no append-only file yet: {0} becomes its base", base);
+        var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, rdbConfig.rdbPath());
+        var convertedFilePath = upgrade.createBaseFromOldFiles();
+        if (convertedFilePath != null) {
+            LOG.log(Level.INFO, "There is no append-only file yet: {0} becomes its base", convertedFilePath);
         }
-        AofLoadResult loaded;
+        AofLoadResult aofLoadResult;
         try {
-            loaded = loader.loadAppendOnlyFile(keyspace, compaction);
+            aofLoadResult = loader.loadAppendOnlyFile(keyspace, compaction);
         } catch (IOException e) {
             upgrade.undoRdbCopy();
             throw e;
         }
-        if (loaded.mayLackRecentWrites()
+        if (aofLoadResult.mayLackRecentWrites()
                 && !new OutdatedMark(appendOnlyFile.config(), disk)
                         .readShardId()
                         .equals(shardId.get())) {
             LOG.warning("The append-only file is from before this node has joined its present master");
-            loaded = loaded.withoutEpochHistory();
+            aofLoadResult = aofLoadResult.withoutEpochHistory();
         }
-        journal.resetTo(loaded.endPosition(), loaded.epochHistory());
-        outdatedAofEndPosition = loaded.mayLackRecentWrites() ? loaded.endPosition() : -1;
-        if (loaded.commandCount() > 0) {
+        journal.resetTo(aofLoadResult.endPosition(), aofLoadResult.epochHistory());
+        outdatedAofEndPosition = aofLoadResult.mayLackRecentWrites() ? aofLoadResult.endPosition() : -1;
+        if (aofLoadResult.commandCount() > 0) {
             rdbPositions.setLoadedPosition(null); // the data is no longer that of the base
         }
-        appendOnlyFile.continueWriting(appendOnlyFile.config(), loaded);
-        return loaded;
+        appendOnlyFile.startWriterOnLoadedFiles(appendOnlyFile.config(), aofLoadResult);
+        return aofLoadResult;
     }
 
     /// The position in the RDB file that was loaded, also as the base of a log; null unless this node has saved it.
@@ -162,19 +162,21 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public Optional<SavedPosition> positionToSave() {
-        boolean isKnown = journal.isRecording() || rdbPositions.isUnchangedBase();
-        return isKnown && !missingWrites.hasAny() ? Optional.of(rdbPositions.currentPosition()) : Optional.empty();
+        boolean isPositionKnown = journal.isRecording() || rdbPositions.isDataStillThatOfLoadedRdb();
+        return isPositionKnown && !missingWrites.areWritesMissing()
+                ? Optional.of(rdbPositions.currentPosition())
+                : Optional.empty();
     }
 
     /// Why the present files must not be replaced by a rewrite; null if they may be. Safe for any thread.
     @Nullable
     String rewriteRefusalReason() {
-        if (missingWrites.hasAny()) {
+        if (missingWrites.areWritesMissing()) {
             return "a write of the master could not be applied here, and only the present file has it";
         }
-        boolean waitsWithOutdatedLog = journal.end() == outdatedAofEndPosition
+        boolean isIdleOnOutdatedAof = journal.end() == outdatedAofEndPosition
                 && servingState.masterAddress().isEmpty();
-        return waitsWithOutdatedLog || rdbPositions.isUnchangedBase()
+        return isIdleOnOutdatedAof || rdbPositions.isDataStillThatOfLoadedRdb()
                 ? "this node waits for an election, and only the present files show the age of its data"
                 : null;
     }
@@ -203,8 +205,8 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// Saves and loads the libraries of functions. They are at the beginning of every snapshot.
-    public StoredLibraries libraries() {
-        return libraries;
+    public StoredLibraries functionLibraries() {
+        return functionLibraries;
     }
 
     public Keyspace newKeyspace() {
@@ -216,7 +218,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// A temporary file for the commands of a snapshot.
-    public ReceivedCommands newReceivedCommands() throws IOException {
+    public ReceivedCommands newFullSyncCommandFile() throws IOException {
         return new ReceivedCommands(
                 disk, TemporaryFile.tempPathIn(appendOnlyFile.config().dataDirectory(), "full-sync-", "aof"));
     }

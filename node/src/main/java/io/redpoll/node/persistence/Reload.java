@@ -21,15 +21,15 @@ import java.util.function.Supplier;
 /// Every slot is locked from the first byte written to the last key loaded, so no client is served meanwhile. The
 /// caller must not hold a lock.
 public final class Reload {
-    private static final long PERMIT_WAIT_MS_MAX = 60_000;
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final long SNAPSHOT_PERMIT_TIMEOUT_MS = 60_000;
+    private static final int FLUSH_THRESHOLD_BYTES = 1 << 20;
 
     private final ServingState servingState;
     private final Keyspace keyspace;
     private final Appliers appliers;
     private final Recovery recovery;
-    private final Rewriter rewriter;
-    private final SnapshotStarter snapshots;
+    private final Rewriter aofRewriter;
+    private final SnapshotStarter snapshotStarter;
     private final Supplier<Path> directory;
 
     /// @param directory the directory for the temporary file
@@ -38,15 +38,15 @@ public final class Reload {
             Keyspace keyspace,
             Appliers appliers,
             Recovery recovery,
-            Rewriter rewriter,
-            SnapshotStarter snapshots,
+            Rewriter aofRewriter,
+            SnapshotStarter snapshotStarter,
             Supplier<Path> directory) {
         this.servingState = servingState;
         this.keyspace = keyspace;
         this.appliers = appliers;
         this.recovery = recovery;
-        this.rewriter = rewriter;
-        this.snapshots = snapshots;
+        this.aofRewriter = aofRewriter;
+        this.snapshotStarter = snapshotStarter;
         this.directory = directory;
     }
 
@@ -70,30 +70,30 @@ public final class Reload {
         if (servingState.hasRestriction(ServingState.LOADING)) {
             throw new IOException("the data is still being loaded");
         }
-        rewriter.cancel();
+        aofRewriter.cancel();
         try {
-            if (!snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX)) {
+            if (!snapshotStarter.tryAcquirePermit(SNAPSHOT_PERMIT_TIMEOUT_MS)) {
                 throw new IOException("another snapshot is being made");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }
-        snapshots.lockForJournalApply();
+        snapshotStarter.lockForJournalApply();
         keyspace.locks().lockAll();
         try {
-            snapshots.runJournalChange(work); // a promotion appends to the journal without any slot lock
+            snapshotStarter.runExcludingSnapshotStart(work); // a promotion appends to the journal without any slot lock
         } finally {
             keyspace.locks().unlockAll();
-            snapshots.unlockAfterJournalApply();
-            snapshots.releasePermit();
+            snapshotStarter.unlockAfterJournalApply();
+            snapshotStarter.releasePermit();
         }
     }
 
     private void dumpAndLoadTemporaryFile() throws IOException {
         var file = TemporaryFile.tempPathIn(directory.get(), "reload-", "aof");
         try {
-            loadAndSwap(file, dumpAsCommands(file));
+            loadFileAndReplaceKeyspace(file, dumpAsCommands(file));
         } finally {
             Files.deleteIfExists(file);
         }
@@ -101,64 +101,64 @@ public final class Reload {
 
     /// Writes all data as commands. Returns the length of each piece, which has complete commands only.
     private List<Integer> dumpAsCommands(Path file) throws IOException {
-        var pieces = new ArrayList<Integer>();
+        var chunkLengths = new ArrayList<Integer>();
         var encoder = recovery.newRespEncoder();
         try (var out = PrivateFiles.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
             keyspace.exportAllLocked(encoder.forScanThread(), () -> {
-                if (encoder.pendingBytes() >= PIECE_BYTES) {
-                    writePendingPieces(encoder, out, pieces);
+                if (encoder.pendingBytes() >= FLUSH_THRESHOLD_BYTES) {
+                    writePendingChunks(encoder, out, chunkLengths);
                 }
             });
-            writePendingPieces(encoder, out, pieces);
+            writePendingChunks(encoder, out, chunkLengths);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
             encoder.close();
         }
-        return pieces;
+        return chunkLengths;
     }
 
-    private static void writePendingPieces(RespSnapshotEncoder encoder, FileChannel out, List<Integer> pieceLengths) {
-        for (var piece = encoder.takePendingBytes(); piece != null; piece = encoder.takePendingBytes()) {
+    private static void writePendingChunks(RespSnapshotEncoder encoder, FileChannel out, List<Integer> chunkLengths) {
+        for (var chunk = encoder.takePendingBytes(); chunk != null; chunk = encoder.takePendingBytes()) {
             try {
-                var bytes = piece.nioBuffer();
-                pieceLengths.add(bytes.remaining());
+                var bytes = chunk.nioBuffer();
+                chunkLengths.add(bytes.remaining());
                 while (bytes.hasRemaining()) {
                     out.write(bytes);
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             } finally {
-                piece.release();
+                chunk.release();
             }
         }
     }
 
-    private void loadAndSwap(Path file, List<Integer> pieceLengths) throws IOException {
-        var loaded = recovery.newKeyspace();
+    private void loadFileAndReplaceKeyspace(Path file, List<Integer> chunkLengths) throws IOException {
+        var newKeyspace = recovery.newKeyspace();
         try {
-            loaded.loadLimit().runLoadWhileServing(() -> {
-                applyPieces(file, pieceLengths, loaded);
-                return loaded;
+            newKeyspace.loadLimit().runLoadWhileServing(() -> {
+                applyCommandChunks(file, chunkLengths, newKeyspace);
+                return newKeyspace;
             });
-            keyspace.replaceContentFromLocked(loaded);
+            keyspace.replaceContentFromLocked(newKeyspace);
         } finally {
-            loaded.close();
+            newKeyspace.close();
         }
     }
 
     /// Maps the pieces, so that the kernel can drop the pages of a large command if memory is short.
-    private void applyPieces(Path file, List<Integer> pieceLengths, Keyspace loaded) throws IOException {
+    private void applyCommandChunks(Path file, List<Integer> chunkLengths, Keyspace newKeyspace) throws IOException {
         try (var in = FileChannel.open(file);
-                var applier = appliers.forJournal(loaded)) {
-            long position = 0;
-            for (int length : pieceLengths) {
+                var applier = appliers.forJournal(newKeyspace)) {
+            long fileOffset = 0;
+            for (int length : chunkLengths) {
                 try (var arena = Arena.ofConfined()) {
-                    var piece = in.map(FileChannel.MapMode.READ_ONLY, position, length, arena);
-                    applier.applySnapshotCommands(piece.address(), length);
+                    var chunk = in.map(FileChannel.MapMode.READ_ONLY, fileOffset, length, arena);
+                    applier.applySnapshotCommands(chunk.address(), length);
                 }
-                position += length;
+                fileOffset += length;
             }
         }
     }

@@ -19,23 +19,23 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each piece has complete commands and begins with a SELECT.
 public final class RespSnapshotEncoder implements SnapshotEncoder {
-    private static final int PIECE_BYTES = 256 << 10;
+    private static final int CHUNK_BYTES = 256 << 10;
     private static final int NO_DATABASE = -1;
     private static final byte[] SELECT = ascii("SELECT");
     private static final byte[] FUNCTION = ascii("FUNCTION");
     private static final byte[] LOAD = ascii("LOAD");
 
     /// Used by the thread that runs the snapshot.
-    private final Part snapshotThreadPart;
+    private final Part scanThreadEncoder;
 
     /// Used by all other threads.
     private final OverwrittenRecords<Part> overwrittenRecords;
 
     /// @param directory for pieces that do not fit under the ceiling
     public RespSnapshotEncoder(Path directory, MemoryCeiling ceiling) {
-        snapshotThreadPart = new Part(new PieceQueue(directory, "values-", ceiling));
-        overwrittenRecords =
-                new OverwrittenRecords<>(purpose -> new Part(new PieceQueue(directory, purpose, ceiling)), Part::size);
+        scanThreadEncoder = new Part(new PieceQueue(directory, "values-", ceiling));
+        overwrittenRecords = new OverwrittenRecords<>(
+                purpose -> new Part(new PieceQueue(directory, purpose, ceiling)), Part::pendingBytes);
     }
 
     private static byte[] ascii(String text) {
@@ -44,107 +44,107 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
 
     /// Commands that are being collected.
     private static final class Part implements SnapshotSink {
-        private final RespWriter currentPiece = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        private final RespWriter currentChunk = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         private final KeyCommandWriter keyCommandWriter =
-                new KeyCommandWriter(currentPiece, this::splitValueIfPieceFull);
-        private final PieceQueue pieces;
+                new KeyCommandWriter(currentChunk, this::splitValueIfChunkFull);
+        private final PieceQueue fullChunks;
         private int selectedDatabase = NO_DATABASE;
         private long recordCount;
 
-        Part(PieceQueue pieces) {
-            this.pieces = pieces;
-            currentPiece.setGrowthCheck(bytes -> pieces.reserveMemoryFor(bytes - currentPiece.size()));
+        Part(PieceQueue fullChunks) {
+            this.fullChunks = fullChunks;
+            currentChunk.setGrowthCheck(bytes -> fullChunks.reserveMemoryFor(bytes - currentChunk.size()));
         }
 
         @Override
         public boolean shouldEndBatch() {
-            return size() >= FLUSH_THRESHOLD_BYTES;
+            return pendingBytes() >= FLUSH_THRESHOLD_BYTES;
         }
 
         @Override
-        public void onString(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
-            writeSelectIfNeeded(keysDatabase);
-            if (value.length() > pieces.stringSplitThresholdBytes()) {
-                keyCommandWriter.writeStringInParts(key, value, expiresAtMs, PIECE_BYTES);
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int accessMark) {
+            writeSelectIfNeeded(database);
+            if (value.length() > fullChunks.stringSplitThresholdBytes()) {
+                keyCommandWriter.writeStringInParts(key, value, expiresAtMs, CHUNK_BYTES);
             } else {
-                keyCommandWriter.onString(keysDatabase, key, value, expiresAtMs, mark);
+                keyCommandWriter.onString(database, key, value, expiresAtMs, accessMark);
             }
             recordCount++;
-            endPieceIfFull();
+            endChunkIfFull();
         }
 
         @Override
-        public void onCollection(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            writeSelectIfNeeded(keysDatabase);
-            keyCommandWriter.onCollection(keysDatabase, key, value, expiresAtMs, mark);
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int accessMark) {
+            writeSelectIfNeeded(database);
+            keyCommandWriter.onCollection(database, key, value, expiresAtMs, accessMark);
             recordCount++;
-            endPieceIfFull();
+            endChunkIfFull();
         }
 
-        private void writeSelectIfNeeded(int keysDatabase) {
-            if (keysDatabase != selectedDatabase) {
-                currentPiece.array(2);
-                currentPiece.bulk(SELECT);
-                currentPiece.bulk(keysDatabase);
-                selectedDatabase = keysDatabase;
+        private void writeSelectIfNeeded(int database) {
+            if (database != selectedDatabase) {
+                currentChunk.array(2);
+                currentChunk.bulk(SELECT);
+                currentChunk.bulk(database);
+                selectedDatabase = database;
             }
         }
 
-        private void endPieceIfFull() {
-            if (currentPiece.size() >= PIECE_BYTES) {
-                endPiece();
+        private void endChunkIfFull() {
+            if (currentChunk.size() >= CHUNK_BYTES) {
+                endChunk();
             }
         }
 
         /// Lets a piece end between two commands of the same value, because a value may need more than one piece.
-        private void splitValueIfPieceFull() {
-            int current = selectedDatabase;
-            endPieceIfFull();
-            writeSelectIfNeeded(current);
+        private void splitValueIfChunkFull() {
+            int database = selectedDatabase;
+            endChunkIfFull();
+            writeSelectIfNeeded(database);
         }
 
-        private void endPiece() {
-            var piece = currentPiece.takeBuffer();
-            if (piece != null) {
-                pieces.add(piece);
+        private void endChunk() {
+            var chunk = currentChunk.takeBuffer();
+            if (chunk != null) {
+                fullChunks.add(chunk);
             }
             selectedDatabase = NO_DATABASE;
         }
 
-        long size() {
-            return pieces.totalBytes() + currentPiece.size();
+        long pendingBytes() {
+            return fullChunks.totalBytes() + currentChunk.size();
         }
 
         @Nullable
-        ByteBuf takePiece() {
-            if (pieces.isEmpty()) {
-                endPiece();
+        ByteBuf takeNextChunk() {
+            if (fullChunks.isEmpty()) {
+                endChunk();
             }
-            return pieces.isEmpty() ? null : pieces.remove();
+            return fullChunks.isEmpty() ? null : fullChunks.removeFirstChunk();
         }
 
         void releaseBuffers() {
-            currentPiece.release();
-            pieces.close();
+            currentChunk.release();
+            fullChunks.close();
         }
     }
 
     /// Begins with the libraries of functions. Called at the moment of the snapshot.
     ///
-    /// @param texts source texts of all libraries
-    public void writeLibraries(List<byte[]> texts) {
-        for (var code : texts) {
-            snapshotThreadPart.currentPiece.array(3);
-            snapshotThreadPart.currentPiece.bulk(FUNCTION);
-            snapshotThreadPart.currentPiece.bulk(LOAD);
-            snapshotThreadPart.currentPiece.bulk(code);
-            snapshotThreadPart.endPieceIfFull();
+    /// @param librarySources source texts of all libraries
+    public void writeLibraries(List<byte[]> librarySources) {
+        for (var librarySource : librarySources) {
+            scanThreadEncoder.currentChunk.array(3);
+            scanThreadEncoder.currentChunk.bulk(FUNCTION);
+            scanThreadEncoder.currentChunk.bulk(LOAD);
+            scanThreadEncoder.currentChunk.bulk(librarySource);
+            scanThreadEncoder.endChunkIfFull();
         }
     }
 
     @Override
     public SnapshotSink forScanThread() {
-        return snapshotThreadPart;
+        return scanThreadEncoder;
     }
 
     @Override
@@ -153,24 +153,24 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     }
 
     @Override
-    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        overwrittenRecords.smallValueSink().onString(database, key, value, expiresAtMs, mark);
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int accessMark) {
+        overwrittenRecords.smallValueSink().onString(database, key, value, expiresAtMs, accessMark);
     }
 
     @Override
-    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        overwrittenRecords.smallValueSink().onCollection(database, key, value, expiresAtMs, mark);
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int accessMark) {
+        overwrittenRecords.smallValueSink().onCollection(database, key, value, expiresAtMs, accessMark);
     }
 
     @Override
     public long pendingBytes() {
-        return snapshotThreadPart.size() + overwrittenRecords.totalPendingBytes();
+        return scanThreadEncoder.pendingBytes() + overwrittenRecords.totalPendingBytes();
     }
 
     @Override
     public @Nullable ByteBuf takePendingBytes() {
-        var piece = snapshotThreadPart.takePiece();
-        return piece != null ? piece : overwrittenRecords.takePiece(_ -> true, Part::takePiece);
+        var chunk = scanThreadEncoder.takeNextChunk();
+        return chunk != null ? chunk : overwrittenRecords.takeEncodedChunk(_ -> true, Part::takeNextChunk);
     }
 
     @Override
@@ -185,12 +185,12 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
 
     @Override
     public long recordCount() {
-        return snapshotThreadPart.recordCount + overwrittenRecords.sumOverParts(part -> part.recordCount);
+        return scanThreadEncoder.recordCount + overwrittenRecords.sumOverEncoders(part -> part.recordCount);
     }
 
     @Override
     public void close() {
         overwrittenRecords.close(Part::releaseBuffers);
-        snapshotThreadPart.releaseBuffers();
+        scanThreadEncoder.releaseBuffers();
     }
 }

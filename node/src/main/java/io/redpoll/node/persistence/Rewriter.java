@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// Safe for any thread.
 public final class Rewriter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Rewriter.class.getName());
-    private static final long PERMIT_WAIT_MS_MAX = TimeUnit.HOURS.toMillis(1);
+    private static final long SNAPSHOT_PERMIT_TIMEOUT_MS = TimeUnit.HOURS.toMillis(1);
 
     // After this many failures in a row, retries are delayed. Each attempt creates another incremental file, so many
     // failed attempts would fill the disk. Redis does the same (aof.c, aofRewriteLimited).
@@ -47,7 +47,7 @@ public final class Rewriter implements AutoCloseable {
     private final String redisVersion;
     private final Recovery recovery;
     private final Keyspace keyspace;
-    private final SnapshotStarter snapshots;
+    private final SnapshotStarter snapshotStarter;
     private final Clock clock;
     private final MonotonicClock monotonicClock;
     private final ExecutorService backgroundExecutor = Executors.newThreadPerTaskExecutor(
@@ -56,18 +56,18 @@ public final class Rewriter implements AutoCloseable {
     private volatile boolean isRunning;
     private volatile boolean isRequested;
 
-    /// Whether [#requestFreshRewrite()] was called after the last rewrite began.
-    private volatile boolean isFreshRewriteWanted;
+    /// Whether [#requestMandatoryRewrite()] was called after the last rewrite began.
+    private volatile boolean isMandatoryRewritePending;
 
-    /// Whether the last rewrite is one that [#requestFreshRewrite()] has asked for.
-    private volatile boolean isFreshRewriteRunning;
+    /// Whether the last rewrite is one that [#requestMandatoryRewrite()] has asked for.
+    private volatile boolean isMandatoryRewriteRunning;
 
     private volatile boolean isCancelled;
     private volatile boolean isClosed;
     private volatile @Nullable Snapshot currentSnapshot;
     private volatile boolean hasLastRewriteFailed;
 
-    /// The writer at the last call of [#requestIfDue()].
+    /// The writer at the last call of [#requestRewriteIfDue()].
     private volatile WeakReference<@Nullable AofWriter> lastCheckedWriter = new WeakReference<>(null);
 
     /// Consecutive failures; cancelled rewrites do not count.
@@ -79,8 +79,8 @@ public final class Rewriter implements AutoCloseable {
     private volatile long lastFailedAtNs;
     private volatile long startedAtNs;
     private volatile long lastDurationSeconds = -1;
-    private volatile long lastEndedAtMs;
-    private final LongAdder completedCount = new LongAdder();
+    private volatile long lastSucceededAtMs;
+    private final LongAdder successfulRewriteCount = new LongAdder();
 
     /// @param redisVersion the server version that is written into files
     public Rewriter(
@@ -89,7 +89,7 @@ public final class Rewriter implements AutoCloseable {
             String redisVersion,
             Recovery recovery,
             Keyspace keyspace,
-            SnapshotStarter snapshots,
+            SnapshotStarter snapshotStarter,
             Clock clock,
             MonotonicClock monotonicClock) {
         this.snapshotConfig = snapshotConfig;
@@ -97,17 +97,17 @@ public final class Rewriter implements AutoCloseable {
         this.redisVersion = redisVersion;
         this.recovery = recovery;
         this.keyspace = keyspace;
-        this.snapshots = snapshots;
+        this.snapshotStarter = snapshotStarter;
         this.clock = clock;
         this.monotonicClock = monotonicClock;
-        this.lastEndedAtMs = clock.nowMs();
+        this.lastSucceededAtMs = clock.nowMs();
         this.startedAtNs = monotonicClock.nowNs();
     }
 
     /// Begins a rewrite if the file has grown enough, or if it is not valid without one. After three failures, the next
     /// attempt waits for a minute; after each further failure twice as long, up to an hour. Failures from before
     /// `appendonly` was switched on do not count.
-    public void requestIfDue() {
+    public void requestRewriteIfDue() {
         var writer = recovery.appendOnlyFile().writer();
         if (writer == null || isRunning()) {
             return;
@@ -120,7 +120,7 @@ public final class Rewriter implements AutoCloseable {
             return;
         }
         // A refused attempt would count as a failure, and so delay the first one that can succeed.
-        if ((isFreshRewriteWanted || writer.isRewriteDue()) && recovery.rewriteRefusalReason() == null) {
+        if ((isMandatoryRewritePending || writer.isRewriteDue()) && recovery.rewriteRefusalReason() == null) {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
@@ -163,10 +163,10 @@ public final class Rewriter implements AutoCloseable {
         return true;
     }
 
-    /// Like [#requestRewrite()], but a rewrite in progress does not count: [#requestIfDue()] begins another one
-    /// after it, and after each one that fails or is cancelled.
-    public void requestFreshRewrite() {
-        isFreshRewriteWanted = true;
+    /// Like [#requestRewrite()], but a rewrite in progress does not count: [#requestRewriteIfDue()] begins another
+    /// one after it, and after each one that fails or is cancelled.
+    public void requestMandatoryRewrite() {
+        isMandatoryRewritePending = true;
         if (!isRateLimited()) {
             requestRewrite();
         }
@@ -174,7 +174,7 @@ public final class Rewriter implements AutoCloseable {
 
     private void rewrite() {
         try {
-            if (!snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX)) {
+            if (!snapshotStarter.tryAcquirePermit(SNAPSHOT_PERMIT_TIMEOUT_MS)) {
                 isRequested = false;
                 return;
             }
@@ -185,14 +185,14 @@ public final class Rewriter implements AutoCloseable {
         markRunning();
         runToCompletion(() -> {
             var writer = recovery.writerForRewrite();
-            var begun = new Rewrite[1];
+            var rewriteHolder = new Rewrite[1];
             boolean asRdb = snapshotConfig.get().usesRdbPreamble();
-            var content = asRdb ? newRdbEncoder() : recovery.newRespEncoder();
-            var snapshot = snapshots.begin(content, () -> {
-                begun[0] = writer.begin(asRdb);
-                writeBaseHeader(content, begun[0]);
+            var encoder = asRdb ? newRdbEncoder() : recovery.newRespEncoder();
+            var snapshot = snapshotStarter.beginSnapshot(encoder, () -> {
+                rewriteHolder[0] = writer.begin(asRdb);
+                writeBaseHeader(encoder, rewriteHolder[0]);
             });
-            writeAndCommitBase(begun[0], content, snapshot);
+            writeAndCommitBase(rewriteHolder[0], encoder, snapshot);
         });
     }
 
@@ -202,9 +202,9 @@ public final class Rewriter implements AutoCloseable {
     public void completeRewriteAfterFullSync(Rewrite rewrite) {
         markRunning();
         try {
-            var content = rewrite.usesRdbFormat() ? newRdbEncoder() : recovery.newRespEncoder();
-            var snapshot = snapshots.begin(content, () -> writeBaseHeader(content, rewrite));
-            backgroundExecutor.execute(() -> runToCompletion(() -> writeAndCommitBase(rewrite, content, snapshot)));
+            var encoder = rewrite.usesRdbFormat() ? newRdbEncoder() : recovery.newRespEncoder();
+            var snapshot = snapshotStarter.beginSnapshot(encoder, () -> writeBaseHeader(encoder, rewrite));
+            backgroundExecutor.execute(() -> runToCompletion(() -> writeAndCommitBase(rewrite, encoder, snapshot)));
         } catch (RuntimeException e) {
             runToCompletion(() -> {
                 rewrite.abort();
@@ -241,13 +241,13 @@ public final class Rewriter implements AutoCloseable {
     }
 
     private RdbSnapshotEncoder newRdbEncoder() {
-        var now = snapshotConfig.get();
+        var rdbConfig = snapshotConfig.get();
         return new RdbSnapshotEncoder(
                 keyspace,
                 evictionPolicy.get(),
-                now.usesCompression(),
+                rdbConfig.usesCompression(),
                 RdbVersion.AUTO,
-                now.directory(),
+                rdbConfig.directory(),
                 MemoryCeiling.PROCESS);
     }
 
@@ -259,15 +259,15 @@ public final class Rewriter implements AutoCloseable {
                         clock.nowMs(),
                         rewrite,
                         "",
-                        recovery.libraries().sources());
-            case RespSnapshotEncoder text ->
-                text.writeLibraries(recovery.libraries().sources());
+                        recovery.functionLibraries().sources());
+            case RespSnapshotEncoder respEncoder ->
+                respEncoder.writeLibraries(recovery.functionLibraries().sources());
         }
     }
 
     private void markRunning() {
-        isFreshRewriteRunning = isFreshRewriteWanted;
-        isFreshRewriteWanted = false;
+        isMandatoryRewriteRunning = isMandatoryRewritePending;
+        isMandatoryRewritePending = false;
         isRunning = true;
         isRequested = false;
         isCancelled = isClosed;
@@ -279,20 +279,23 @@ public final class Rewriter implements AutoCloseable {
         if (isCancelled) {
             snapshot.cancel();
         }
-        var sum = new RdbFileWriter.Checksum(
+        var checksummingWriter = new RdbFileWriter.Checksum(
                 rewrite.usesRdbFormat() && snapshotConfig.get().usesChecksums());
         try {
-            boolean isComplete = snapshots.writeSnapshot(
-                    snapshot, encoder, piece -> sum.updateAndWrite(piece, rewrite.baseFileChannel()), true);
+            boolean isComplete = snapshotStarter.writeSnapshot(
+                    snapshot,
+                    encoder,
+                    piece -> checksummingWriter.updateAndWrite(piece, rewrite.baseFileChannel()),
+                    true);
             if (!isComplete) {
                 var reason = isCancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
-                if (!recovery.appendOnlyFile().fileContainsAllData()) {
+                if (!recovery.appendOnlyFile().isOffOrHasWholeDataset()) {
                     isCancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
                 }
                 throw new IllegalStateException(reason);
             }
             if (rewrite.usesRdbFormat()) {
-                sum.writeChecksum(rewrite.baseFileChannel());
+                checksummingWriter.writeChecksum(rewrite.baseFileChannel());
             }
             rewrite.commit();
             LOG.info(String.format(
@@ -315,28 +318,28 @@ public final class Rewriter implements AutoCloseable {
     private synchronized void publishResult(boolean failed) {
         lastDurationSeconds = (monotonicClock.nowNs() - startedAtNs) / 1_000_000_000;
         hasLastRewriteFailed = failed;
-        if (failed && isFreshRewriteRunning) {
-            isFreshRewriteWanted = true;
+        if (failed && isMandatoryRewriteRunning) {
+            isMandatoryRewritePending = true;
         }
         consecutiveUnfinishedRewrites.set(failed ? consecutiveUnfinishedRewrites.get() + 1 : 0);
         if (!failed) {
             consecutiveFailures.set(0);
-            lastEndedAtMs = clock.nowMs();
-            completedCount.increment();
+            lastSucceededAtMs = clock.nowMs();
+            successfulRewriteCount.increment();
         } else if (!isCancelled) {
             consecutiveFailures.incrementAndGet();
             lastFailedAtNs = monotonicClock.nowNs();
         }
         isRunning = false;
-        snapshots.releasePermit();
+        snapshotStarter.releasePermit();
     }
 
     /// Cancels a rewrite in progress, so that other snapshots can begin soon.
     public void cancel() {
         isCancelled = true;
-        var current = currentSnapshot;
-        if (current != null) {
-            current.cancel();
+        var snapshot = currentSnapshot;
+        if (snapshot != null) {
+            snapshot.cancel();
         }
     }
 
@@ -369,13 +372,13 @@ public final class Rewriter implements AutoCloseable {
     }
 
     /// When the file was last rewritten, or the node started.
-    public long lastEndedAtMs() {
-        return lastEndedAtMs;
+    public long lastSucceededAtMs() {
+        return lastSucceededAtMs;
     }
 
     /// Number of completed rewrites.
-    public long completedCount() {
-        return completedCount.sum();
+    public long successfulRewriteCount() {
+        return successfulRewriteCount.sum();
     }
 
     @Override

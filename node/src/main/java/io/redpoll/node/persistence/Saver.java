@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 /// overwritten before it is on disk. Safe for any thread.
 public final class Saver implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Saver.class.getName());
-    private static final long PERMIT_WAIT_MS_MAX = TimeUnit.HOURS.toMillis(1);
+    private static final long SNAPSHOT_PERMIT_TIMEOUT_MS = TimeUnit.HOURS.toMillis(1);
     private static final long PERMIT_POLL_MS = 100;
     private static final DateTimeFormatter FILE_NAME_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -80,12 +80,12 @@ public final class Saver implements AutoCloseable {
 
     private final Supplier<SnapshotConfig> config;
     private final Supplier<EvictionPolicy> evictionPolicy;
-    private final Supplier<Optional<SavedPosition>> journalPosition;
-    private final Supplier<List<byte[]>> libraries;
+    private final Supplier<Optional<SavedPosition>> positionToSave;
+    private final Supplier<List<byte[]>> functionLibrarySources;
     private final String redisVersion;
     private final Disk disk;
     private final Keyspace keyspace;
-    private final SnapshotStarter snapshots;
+    private final SnapshotStarter snapshotStarter;
     private final Clock clock;
     private final MonotonicClock monotonicClock;
     private final ServingState servingState;
@@ -107,34 +107,34 @@ public final class Saver implements AutoCloseable {
     private volatile long lastSavedAtMs;
     private volatile long lastSavedAtNs;
     private volatile long changeCountAtLastSave;
-    private volatile long flushCountAtLastSave;
-    private final LongAdder completedCount = new LongAdder();
+    private volatile long flushAllCountAtLastSave;
+    private final LongAdder successfulSaveCount = new LongAdder();
 
-    /// @param journalPosition the journal position at the moment of the snapshot; see [Recovery#positionToSave()]
-    /// @param libraries source texts of the libraries of functions at that moment
+    /// @param positionToSave the journal position at the moment of the snapshot; see [Recovery#positionToSave()]
+    /// @param functionLibrarySources source texts of the libraries of functions at that moment
     /// @param redisVersion the server version that is written into files
     /// @param isAutoSaveSuspended while true, only an explicit command replaces the file
     public Saver(
             Supplier<SnapshotConfig> config,
             Supplier<EvictionPolicy> evictionPolicy,
-            Supplier<Optional<SavedPosition>> journalPosition,
-            Supplier<List<byte[]>> libraries,
+            Supplier<Optional<SavedPosition>> positionToSave,
+            Supplier<List<byte[]>> functionLibrarySources,
             String redisVersion,
             Disk disk,
             Keyspace keyspace,
-            SnapshotStarter snapshots,
+            SnapshotStarter snapshotStarter,
             Clock clock,
             MonotonicClock monotonicClock,
             ServingState servingState,
             BooleanSupplier isAutoSaveSuspended) {
         this.config = config;
         this.evictionPolicy = evictionPolicy;
-        this.journalPosition = journalPosition;
-        this.libraries = libraries;
+        this.positionToSave = positionToSave;
+        this.functionLibrarySources = functionLibrarySources;
         this.redisVersion = redisVersion;
         this.disk = disk;
         this.keyspace = keyspace;
-        this.snapshots = snapshots;
+        this.snapshotStarter = snapshotStarter;
         this.clock = clock;
         this.monotonicClock = monotonicClock;
         this.servingState = servingState;
@@ -153,22 +153,22 @@ public final class Saver implements AutoCloseable {
         if (isRunning || isScheduled || !savesAutomatically()) {
             return;
         }
-        long changes = changesSinceLastSave();
+        long changeCount = changesSinceLastSave();
         long nowNs = monotonicClock.nowNs();
         if (hasLastSaveFailed && nowNs - startedAtNs <= RETRY_DELAY_NS) {
             return;
         }
-        if (keyspace.flushAllCount() != flushCountAtLastSave) {
+        if (keyspace.flushAllCount() != flushAllCountAtLastSave) {
             tryStartBackgroundSave(() -> {}); // as in Redis: after a crash, the old data would be back
             return;
         }
-        for (var point : config.get().savePoints()) {
-            if (changes >= point.changeCountMin()
-                    && changes > 0
-                    && nowNs - lastSavedAtNs > TimeUnit.SECONDS.toNanos(point.elapsedSecondsMin())) {
+        for (var savePoint : config.get().savePoints()) {
+            if (changeCount >= savePoint.changeCountMin()
+                    && changeCount > 0
+                    && nowNs - lastSavedAtNs > TimeUnit.SECONDS.toNanos(savePoint.elapsedSecondsMin())) {
                 if (tryStartBackgroundSave(() -> {})) {
                     LOG.log(Level.INFO, "{0} changes in {1} seconds. Saving...", new Object[] {
-                        Long.toString(changes), Integer.toString(point.elapsedSecondsMin())
+                        Long.toString(changeCount), Integer.toString(savePoint.elapsedSecondsMin())
                     });
                 }
                 return;
@@ -182,7 +182,7 @@ public final class Saver implements AutoCloseable {
     /// @return false if a snapshot is being made
     public boolean tryStartBackgroundSave(Runnable onSnapshotStart) {
         try {
-            if (!snapshots.tryAcquirePermit(0)) {
+            if (!snapshotStarter.tryAcquirePermit(0)) {
                 return false;
             }
         } catch (InterruptedException e) {
@@ -208,34 +208,34 @@ public final class Saver implements AutoCloseable {
             } else if (isScheduled) {
                 saveWithPermit(() -> {});
             } else {
-                snapshots.releasePermit(); // saving was cancelled meanwhile
+                snapshotStarter.releasePermit(); // saving was cancelled meanwhile
             }
         });
     }
 
     private void saveWithPermit(Runnable onSnapshotStart) {
-        long began = monotonicClock.nowNs();
-        Saved saved = null;
+        long startedAtNs = monotonicClock.nowNs();
+        Saved savedCounters = null;
         try {
             isRunning = true;
             isScheduled = false;
             LOG.log(Level.INFO, "Background saving started");
-            saved = saveWithRetries(onSnapshotStart, true);
+            savedCounters = saveWithRetries(onSnapshotStart, true);
             LOG.log(
-                    saved != null ? Level.INFO : Level.WARNING,
-                    saved != null ? "Background saving terminated with success" : "Background saving error");
+                    savedCounters != null ? Level.INFO : Level.WARNING,
+                    savedCounters != null ? "Background saving terminated with success" : "Background saving error");
         } finally {
-            endBackgroundSave(saved, began);
+            endBackgroundSave(savedCounters, startedAtNs);
         }
     }
 
     /// Publishes the result and releases the permit in one step. So a client that sees the result can save again
     /// at once.
-    private synchronized void endBackgroundSave(@Nullable Saved saved, long began) {
-        lastDurationSeconds = (monotonicClock.nowNs() - began) / 1_000_000_000;
-        recordResult(saved, !isCancelRequested);
+    private synchronized void endBackgroundSave(@Nullable Saved savedCounters, long startedAtNs) {
+        lastDurationSeconds = (monotonicClock.nowNs() - startedAtNs) / 1_000_000_000;
+        recordResult(savedCounters, !isCancelRequested);
         isRunning = false;
-        snapshots.releasePermit();
+        snapshotStarter.releasePermit();
     }
 
     /// Saves, and returns when that is done; waits until no other snapshot is being made.
@@ -248,7 +248,7 @@ public final class Saver implements AutoCloseable {
         try {
             return saveAndRecordResult();
         } finally {
-            snapshots.releasePermit();
+            snapshotStarter.releasePermit();
         }
     }
 
@@ -258,7 +258,7 @@ public final class Saver implements AutoCloseable {
     public boolean saveBeforeShutdown() {
         cancelCurrentSnapshot();
         try {
-            snapshots.acquireForShutdownSave();
+            snapshotStarter.acquireForShutdownSave();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -266,13 +266,13 @@ public final class Saver implements AutoCloseable {
         try {
             return saveAndRecordResult();
         } finally {
-            snapshots.releaseAfterShutdownSave();
+            snapshotStarter.releaseAfterShutdownSave();
         }
     }
 
     private boolean acquireSnapshotPermit() {
         try {
-            return snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX);
+            return snapshotStarter.tryAcquirePermit(SNAPSHOT_PERMIT_TIMEOUT_MS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -280,9 +280,9 @@ public final class Saver implements AutoCloseable {
     }
 
     private boolean saveAndRecordResult() {
-        var saved = saveWithRetries(() -> {}, false);
-        recordResult(saved, false);
-        return saved != null;
+        var savedCounters = saveWithRetries(() -> {}, false);
+        recordResult(savedCounters, false);
+        return savedCounters != null;
     }
 
     /// The keyspace's counters at the moment of a snapshot that is on disk.
@@ -301,9 +301,9 @@ public final class Saver implements AutoCloseable {
         };
         try {
             for (int attempt = 0; attempt < ATTEMPTS_MAX && !isCancelRequested; attempt++) {
-                Saved saved;
+                Saved savedCounters;
                 try {
-                    saved = attemptSave(callOnce, isThrottled);
+                    savedCounters = attemptSave(callOnce, isThrottled);
                 } catch (SnapshotOverrunException overrun) { // one large DEL can cause it, with a healthy disk
                     if (attempt == ATTEMPTS_MAX - 1) {
                         throw overrun;
@@ -311,8 +311,8 @@ public final class Saver implements AutoCloseable {
                     LOG.log(Level.WARNING, "Background saving starts again: {0}", overrun.getMessage());
                     continue;
                 }
-                if (saved != null) {
-                    return saved;
+                if (savedCounters != null) {
+                    return savedCounters;
                 }
                 LOG.log(
                         Level.INFO,
@@ -341,31 +341,31 @@ public final class Saver implements AutoCloseable {
     /// Returns null if the snapshot was cancelled, or if the databases were emptied meanwhile.
     private @Nullable Saved attemptSave(Runnable onSnapshotStart, boolean isThrottled) throws IOException {
         var settings = config.get();
-        var temporary = TemporaryFile.tempPathIn(settings.directory(), "", "rdb");
+        var temporaryPath = TemporaryFile.tempPathIn(settings.directory(), "", "rdb");
         var countersAtStart = new Saved[1];
         var version = settings.rdbVersion();
-        try (var rdb = newEncoder(settings, version);
-                var file = new RdbFileWriter(disk, temporary, settings.rdbPath(), settings.usesChecksums())) {
-            var snapshot = snapshots.begin(rdb, () -> {
-                var saved = journalPosition
+        try (var encoder = newEncoder(settings, version);
+                var file = new RdbFileWriter(disk, temporaryPath, settings.rdbPath(), settings.usesChecksums())) {
+            var snapshot = snapshotStarter.beginSnapshot(encoder, () -> {
+                var positionText = positionToSave
                         .get()
                         .map(exact -> version.fieldExpiryFormat() == FieldTimes.NONE ? exact.asLossy() : exact)
                         .map(SavedPosition::toAuxValue)
                         .orElse("");
-                rdb.writeHeader(redisVersion, clock.nowMs(), null, saved, libraries.get());
+                encoder.writeHeader(redisVersion, clock.nowMs(), null, positionText, functionLibrarySources.get());
                 countersAtStart[0] = new Saved(keyspace.changeCount(), keyspace.flushAllCount());
             });
-            currentEncoder = rdb;
+            currentEncoder = encoder;
             currentSnapshot = snapshot;
             if (isCancelRequested) {
                 snapshot.cancel();
             }
             onSnapshotStart.run();
-            if (!snapshots.writeSnapshot(snapshot, rdb, file::write, isThrottled)) {
+            if (!snapshotStarter.writeSnapshot(snapshot, encoder, file::write, isThrottled)) {
                 return null;
             }
             file.syncAndRename();
-            warnOfLostFieldExpiry(rdb);
+            warnOfLostFieldExpiry(encoder);
         } finally {
             currentSnapshot = null;
             currentEncoder = null;
@@ -387,20 +387,21 @@ public final class Saver implements AutoCloseable {
     /// Saves into a new RDB file in `dir`, which nothing replaces or loads. Waits until no other snapshot is being
     /// made.
     ///
-    /// @param prefix of the file's name: lower-case words with a hyphen after each
+    /// @param fileNamePrefix of the file's name: lower-case words with a hyphen after each
     /// @param isCancelled returns true to cancel
     /// @return the file; null if the snapshot was cancelled
-    public @Nullable Path saveCopy(String prefix, BooleanSupplier isCancelled)
+    public @Nullable Path saveTimestampedCopy(String fileNamePrefix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        var time = FILE_NAME_TIME_FORMAT.format(Instant.ofEpochMilli(clock.nowMs()));
-        return saveCopy(prefix, time + "-" + ProcessHandle.current().pid() + ".rdb", isCancelled);
+        var timestampText = FILE_NAME_TIME_FORMAT.format(Instant.ofEpochMilli(clock.nowMs()));
+        return saveCopy(
+                fileNamePrefix, timestampText + "-" + ProcessHandle.current().pid() + ".rdb", isCancelled);
     }
 
-    /// Like [#saveCopy(String, BooleanSupplier)], but the name ends with `dbfilename`, so that the last such copy is
-    /// replaced.
+    /// Like [#saveTimestampedCopy(String, BooleanSupplier)], but the name ends with `dbfilename`, so that the last
+    /// such copy is replaced.
     ///
     /// @throws IOException also if the copy could take the room that the next snapshots need
-    public @Nullable Path saveReplacingLastCopy(String prefix, BooleanSupplier isCancelled)
+    public @Nullable Path saveReplacingLastCopy(String fileNamePrefix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
         var settings = config.get();
         try (var space = disk.openReservedSpace(settings.directory())) {
@@ -408,52 +409,53 @@ public final class Saver implements AutoCloseable {
                 throw new IOException("the disk has too little room");
             }
         }
-        return saveCopy(prefix, settings.rdbFileName(), isCancelled);
+        return saveCopy(fileNamePrefix, settings.rdbFileName(), isCancelled);
     }
 
-    private @Nullable Path saveCopy(String prefix, String suffix, BooleanSupplier isCancelled)
+    private @Nullable Path saveCopy(String fileNamePrefix, String suffix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        while (!snapshots.tryAcquirePermit(PERMIT_POLL_MS)) {
+        while (!snapshotStarter.tryAcquirePermit(PERMIT_POLL_MS)) {
             if (isCancelled.getAsBoolean()) {
                 return null;
             }
         }
         var settings = config.get();
-        var path = settings.directory().resolve(prefix + suffix);
-        try (var rdb = newEncoder(settings, settings.rdbVersion());
+        var path = settings.directory().resolve(fileNamePrefix + suffix);
+        try (var encoder = newEncoder(settings, settings.rdbVersion());
                 var file = new RdbFileWriter(
                         disk,
-                        TemporaryFile.tempPathIn(settings.directory(), prefix, "rdb"),
+                        TemporaryFile.tempPathIn(settings.directory(), fileNamePrefix, "rdb"),
                         path,
                         settings.usesChecksums())) {
-            var snapshot =
-                    snapshots.begin(rdb, () -> rdb.writeHeader(redisVersion, clock.nowMs(), null, "", libraries.get()));
-            SnapshotFileWriter.Pieces pieces = piece -> {
+            var snapshot = snapshotStarter.beginSnapshot(
+                    encoder,
+                    () -> encoder.writeHeader(redisVersion, clock.nowMs(), null, "", functionLibrarySources.get()));
+            SnapshotFileWriter.Pieces chunkWriter = piece -> {
                 if (isCancelled.getAsBoolean()) {
                     snapshot.cancel();
                 }
                 file.write(piece);
             };
-            if (!snapshots.writeSnapshot(snapshot, rdb, pieces, false)) {
+            if (!snapshotStarter.writeSnapshot(snapshot, encoder, chunkWriter, false)) {
                 return null;
             }
             file.syncAndRename();
-            warnOfLostFieldExpiry(rdb);
+            warnOfLostFieldExpiry(encoder);
             return path;
         } catch (UncheckedIOException e) {
             throw new IOException(e.getMessage(), e);
         } finally {
-            snapshots.releasePermit();
+            snapshotStarter.releasePermit();
         }
     }
 
-    private static void warnOfLostFieldExpiry(RdbSnapshotEncoder rdb) {
-        long hashes = rdb.hashesWithLostFieldExpiry();
-        if (hashes > 0) {
+    private static void warnOfLostFieldExpiry(RdbSnapshotEncoder encoder) {
+        long affectedHashCount = encoder.hashesWithLostFieldExpiry();
+        if (affectedHashCount > 0) {
             LOG.log(
                     Level.WARNING,
                     "The RDB file has no expiry for the fields of {0} hashes: the format that rdb-version selects cannot store it",
-                    Long.toString(hashes));
+                    Long.toString(affectedHashCount));
         }
     }
 
@@ -473,26 +475,27 @@ public final class Saver implements AutoCloseable {
     /// @param isCancelled returns true to cancel; checked while waiting for another snapshot, and periodically
     ///     while the file is written
     /// @return null if the snapshot was cancelled
-    public @Nullable FileChannel writeForReplica(
+    public @Nullable FileChannel writeRdbForReplica(
             Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        return writeForReplica(contents, _ -> true, onSnapshotStart, isCancelled);
+        return writeRdbForReplica(contents, _ -> true, onSnapshotStart, isCancelled);
     }
 
     /// An additional condition to wait for before the snapshot is taken. No other snapshot can be made during the wait.
     @FunctionalInterface
     public interface Readiness {
         /// Waits until the snapshot can be made; false after a timeout.
-        boolean awaitReady(long milliseconds) throws InterruptedException;
+        boolean awaitReady(long timeoutMs) throws InterruptedException;
     }
 
-    /// Like [#writeForReplica(Contents, Runnable, BooleanSupplier)], for a caller that chooses the moment itself.
+    /// Like [#writeRdbForReplica(Contents, Runnable, BooleanSupplier)], for a caller that chooses the moment
+    /// itself.
     ///
     /// @param readiness polled as soon as no other snapshot is being made
-    public @Nullable FileChannel writeForReplica(
+    public @Nullable FileChannel writeRdbForReplica(
             Contents contents, Readiness readiness, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        while (!snapshots.tryAcquirePermit(PERMIT_POLL_MS)) {
+        while (!snapshotStarter.tryAcquirePermit(PERMIT_POLL_MS)) {
             if (isCancelled.getAsBoolean()) {
                 return null;
             }
@@ -500,7 +503,7 @@ public final class Saver implements AutoCloseable {
         try {
             isCancelRequested = false;
             while (!readiness.awaitReady(PERMIT_POLL_MS)) {
-                if (isCancelRequested || snapshots.isShutdownSavePending() || isCancelled.getAsBoolean()) {
+                if (isCancelRequested || snapshotStarter.isShutdownSavePending() || isCancelled.getAsBoolean()) {
                     return null;
                 }
             }
@@ -514,7 +517,7 @@ public final class Saver implements AutoCloseable {
             }
             return null;
         } finally {
-            snapshots.releasePermit();
+            snapshotStarter.releasePermit();
         }
     }
 
@@ -526,28 +529,28 @@ public final class Saver implements AutoCloseable {
         var file = FileChannel.open(
                 path, UNLINKED_FILE_OPTIONS, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER_ONLY));
         boolean isComplete = false;
-        try (var rdb = newEncoder(settings, contents.version())) {
-            var sum = new RdbFileWriter.Checksum(settings.usesChecksums());
-            var snapshot = snapshots.begin(contents.includesKeys() ? rdb : DISCARDING_SINK, () -> {
-                rdb.writeHeader(
+        try (var encoder = newEncoder(settings, contents.version())) {
+            var checksummingWriter = new RdbFileWriter.Checksum(settings.usesChecksums());
+            var snapshot = snapshotStarter.beginSnapshot(contents.includesKeys() ? encoder : DISCARDING_SINK, () -> {
+                encoder.writeHeader(
                         redisVersion,
                         clock.nowMs(),
                         null,
                         "",
-                        contents.includesLibraries() ? libraries.get() : List.of());
+                        contents.includesLibraries() ? functionLibrarySources.get() : List.of());
                 onSnapshotStart.run();
             });
             currentSnapshot = snapshot;
-            SnapshotFileWriter.Pieces pieces = piece -> {
+            SnapshotFileWriter.Pieces chunkWriter = piece -> {
                 if (isCancelled.getAsBoolean()) {
                     snapshot.cancel();
                 }
-                sum.updateAndWrite(piece, file);
+                checksummingWriter.updateAndWrite(piece, file);
             };
-            isComplete = snapshots.writeSnapshot(snapshot, rdb, pieces, true);
+            isComplete = snapshotStarter.writeSnapshot(snapshot, encoder, chunkWriter, true);
             if (isComplete) {
-                sum.writeChecksum(file);
-                warnOfLostFieldExpiry(rdb);
+                checksummingWriter.writeChecksum(file);
+                warnOfLostFieldExpiry(encoder);
             }
         } finally {
             currentSnapshot = null;
@@ -561,17 +564,17 @@ public final class Saver implements AutoCloseable {
     /// Records the result of a snapshot. After a failure, writes are refused first, and only then does INFO show the
     /// failure.
     ///
-    /// @param saved null if no file was saved
+    /// @param savedCounters null if no file was saved
     /// @param isFailure whether that counts as a failure; if not, the result of the snapshot before stays
-    private synchronized void recordResult(@Nullable Saved saved, boolean isFailure) {
-        if (saved != null) {
-            changeCountAtLastSave = saved.changeCount();
-            flushCountAtLastSave = saved.flushCount();
+    private synchronized void recordResult(@Nullable Saved savedCounters, boolean isFailure) {
+        if (savedCounters != null) {
+            changeCountAtLastSave = savedCounters.changeCount();
+            flushAllCountAtLastSave = savedCounters.flushCount();
             lastSavedAtMs = clock.nowMs();
             lastSavedAtNs = monotonicClock.nowNs();
-            completedCount.increment();
+            successfulSaveCount.increment();
         }
-        boolean failed = saved == null && (hasLastSaveFailed || isFailure);
+        boolean failed = savedCounters == null && (hasLastSaveFailed || isFailure);
         updateWriteRefusal(failed);
         hasLastSaveFailed = failed;
     }
@@ -622,8 +625,8 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Number of completed saves.
-    public long completedCount() {
-        return completedCount.sum();
+    public long successfulSaveCount() {
+        return successfulSaveCount.sum();
     }
 
     /// Changes since the last save.
@@ -633,31 +636,31 @@ public final class Saver implements AutoCloseable {
 
     /// How many keys the current snapshot has written, and how many it has in all; both 0 if there is none.
     public Progress progress() {
-        var current = currentEncoder;
-        return current == null ? new Progress(0, 0) : new Progress(current.recordCount(), current.totalKeyCount());
+        var encoder = currentEncoder;
+        return encoder == null ? new Progress(0, 0) : new Progress(encoder.recordCount(), encoder.totalKeyCount());
     }
 
-    public record Progress(long savedKeys, long totalKeys) {}
+    public record Progress(long savedKeyCount, long totalKeyCount) {}
 
     /// Cancels a save in the background that is in progress or scheduled. As in Redis, that does not count as a
     /// failure.
     ///
     /// @return false if there was nothing to cancel
     public boolean cancelBackgroundSave() {
-        boolean any = isRunning || isScheduled;
+        boolean wasRunningOrScheduled = isRunning || isScheduled;
         isScheduled = false;
         if (isRunning) {
             cancelCurrentSnapshot();
         }
-        return any;
+        return wasRunningOrScheduled;
     }
 
     /// Cancels the snapshot in progress, so that others can begin soon.
     public void cancelCurrentSnapshot() {
         isCancelRequested = true;
-        var current = currentSnapshot;
-        if (current != null) {
-            current.cancel();
+        var snapshot = currentSnapshot;
+        if (snapshot != null) {
+            snapshot.cancel();
         }
     }
 

@@ -14,22 +14,22 @@ public final class ShutdownRewrite {
     private static final long POLL_INTERVAL_MS = 10;
 
     private final Recovery recovery;
-    private final Rewriter rewriter;
+    private final Rewriter aofRewriter;
     private boolean isWaitingForRewrite;
     private boolean isWaitAborted;
     private boolean isWaitSkipped;
 
-    public ShutdownRewrite(Recovery recovery, Rewriter rewriter) {
+    public ShutdownRewrite(Recovery recovery, Rewriter aofRewriter) {
         this.recovery = recovery;
-        this.rewriter = rewriter;
+        this.aofRewriter = aofRewriter;
     }
 
     /// Waits for the first rewrite, if it is not complete. If that rewrite fails, tries once more.
     ///
     /// @param isForced whether to return at once instead, and accept the loss of data
     /// @return false if the process must keep running, because both rewrites failed or the wait was aborted
-    public synchronized boolean awaitCompleteFile(boolean isForced) throws InterruptedException {
-        if (recovery.appendOnlyFile().fileContainsAllData()) {
+    public synchronized boolean awaitAofWithWholeDataset(boolean isForced) throws InterruptedException {
+        if (recovery.appendOnlyFile().isOffOrHasWholeDataset()) {
             return true;
         }
         if (isForced) {
@@ -58,18 +58,18 @@ public final class ShutdownRewrite {
                 return true;
             }
             // Read this before checking the file, because the file becomes complete shortly before the rewrite ends.
-            boolean isOver = !rewriter.isRunning();
-            if (recovery.appendOnlyFile().fileContainsAllData()
-                    || (isOver && recovery.missingWrites().hasAny())) { // no rewrite can begin then
+            boolean hasRewriteEnded = !aofRewriter.isRunning();
+            if (recovery.appendOnlyFile().isOffOrHasWholeDataset()
+                    || (hasRewriteEnded && recovery.missingWrites().areWritesMissing())) { // no rewrite can begin then
                 return true;
             }
-            if (isOver && hasRetried) {
+            if (hasRewriteEnded && hasRetried) {
                 LOG.log(Level.WARNING, "Writing initial AOF failed, can't exit.");
                 return false;
             }
-            if (isOver) {
+            if (hasRewriteEnded) {
                 hasRetried = true;
-                rewriter.requestRewrite();
+                aofRewriter.requestRewrite();
             }
             wait(POLL_INTERVAL_MS);
         }
@@ -77,12 +77,12 @@ public final class ShutdownRewrite {
         return false;
     }
 
-    /// Makes an [#awaitCompleteFile(boolean)] in progress return as if it had been forced.
+    /// Makes an [#awaitAofWithWholeDataset(boolean)] in progress return as if it had been forced.
     public synchronized void skipWait() {
         isWaitSkipped = true;
     }
 
-    /// Ends [#awaitCompleteFile(boolean)] early.
+    /// Ends [#awaitAofWithWholeDataset(boolean)] early.
     ///
     /// @return whether it was in progress
     public synchronized boolean abortWait() {

@@ -12,7 +12,7 @@ import java.util.function.LongConsumer;
 /// Records that are overwritten meanwhile are buffered until they are in the file; if they are too many, the
 /// snapshot is cancelled.
 final class SnapshotFileWriter {
-    static final int PIECE_BYTES = 256 << 10;
+    static final int CHUNK_BYTES = 256 << 10;
 
     /// The pause after each piece, so that clients get the processor at once if there are few cores. It is about as
     /// long as writing a piece takes. With it, the 99.9th percentile of write latency during a snapshot is 1.4
@@ -22,31 +22,31 @@ final class SnapshotFileWriter {
     @FunctionalInterface
     interface Pieces {
         /// Writes a whole piece, which the caller releases.
-        void write(ByteBuf piece) throws IOException;
+        void write(ByteBuf chunk) throws IOException;
     }
 
     private final Snapshot snapshot;
     private final SnapshotEncoder encoder;
-    private final Pieces pieceWriter;
+    private final Pieces chunkWriter;
     private final boolean isThrottled;
-    private final LongConsumer onPendingBytes;
+    private final LongConsumer pendingBytesListener;
 
     /// @param isThrottled whether to pause between pieces, so that clients have priority; otherwise the snapshot
     ///     takes as little time as possible
-    /// @param onPendingBytes receives the number of bytes buffered in memory, so that writes can pause if the disk
-    ///     is too slow
+    /// @param pendingBytesListener receives the number of bytes buffered in memory, so that writes can pause if
+    ///     the disk is too slow
     SnapshotFileWriter(
             Snapshot snapshot,
             SnapshotEncoder encoder,
-            Pieces pieceWriter,
+            Pieces chunkWriter,
             boolean isThrottled,
-            LongConsumer onPendingBytes) {
+            LongConsumer pendingBytesListener) {
         this.snapshot = snapshot;
         this.encoder = encoder;
-        this.pieceWriter = pieceWriter;
+        this.chunkWriter = chunkWriter;
         this.isThrottled = isThrottled;
-        this.onPendingBytes = onPendingBytes;
-        encoder.setPendingBytesListener(onPendingBytes);
+        this.pendingBytesListener = pendingBytesListener;
+        encoder.setPendingBytesListener(pendingBytesListener);
     }
 
     /// Returns when the file is complete.
@@ -57,37 +57,37 @@ final class SnapshotFileWriter {
     boolean writeFile() throws IOException {
         boolean isComplete;
         try {
-            isComplete = snapshot.saveRemainingRecords(this::writeFullPieces);
+            isComplete = snapshot.saveRemainingRecords(this::writeFullChunks);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
             encoder.setPendingBytesListener(bytes -> {});
-            onPendingBytes.accept(0);
+            pendingBytesListener.accept(0);
         }
         if (encoder.hasBufferOverflowed()) {
             throw new SnapshotOverrunException();
         }
         if (isComplete) {
-            writeAllPieces();
+            writeAllChunks();
             encoder.writeTrailer();
-            writeAllPieces();
+            writeAllChunks();
         }
         return isComplete;
     }
 
-    private void writeFullPieces() {
+    private void writeFullChunks() {
         if (encoder.hasBufferOverflowed()) {
             snapshot.cancel();
             return;
         }
-        if (encoder.pendingBytes() <= PIECE_BYTES) {
+        if (encoder.pendingBytes() <= CHUNK_BYTES) {
             return;
         }
         try {
             do {
-                writePiece();
-            } while (encoder.pendingBytes() > PIECE_BYTES && !encoder.hasBufferOverflowed());
-            onPendingBytes.accept(encoder.pendingBytes());
+                writeNextChunk();
+            } while (encoder.pendingBytes() > CHUNK_BYTES && !encoder.hasBufferOverflowed());
+            pendingBytesListener.accept(encoder.pendingBytes());
             if (isThrottled) {
                 LockSupport.parkNanos(THROTTLE_PAUSE_NS);
             }
@@ -96,23 +96,23 @@ final class SnapshotFileWriter {
         }
     }
 
-    private void writeAllPieces() throws IOException {
+    private void writeAllChunks() throws IOException {
         try {
             while (encoder.pendingBytes() > 0) {
-                writePiece();
+                writeNextChunk();
             }
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
     }
 
-    private void writePiece() throws IOException {
-        var piece = encoder.takePendingBytes();
-        if (piece != null) {
+    private void writeNextChunk() throws IOException {
+        var chunk = encoder.takePendingBytes();
+        if (chunk != null) {
             try {
-                pieceWriter.write(piece);
+                chunkWriter.write(chunk);
             } finally {
-                piece.release();
+                chunk.release();
             }
         }
     }

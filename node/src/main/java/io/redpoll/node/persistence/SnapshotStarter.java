@@ -39,10 +39,10 @@ public final class SnapshotStarter {
     /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
     boolean writeSnapshot(
-            Snapshot snapshot, SnapshotEncoder encoder, SnapshotFileWriter.Pieces pieceWriter, boolean isThrottled)
+            Snapshot snapshot, SnapshotEncoder encoder, SnapshotFileWriter.Pieces chunkWriter, boolean isThrottled)
             throws IOException {
         return new SnapshotFileWriter(
-                        snapshot, encoder, pieceWriter, isThrottled, fileProgress::setPendingSnapshotBytes)
+                        snapshot, encoder, chunkWriter, isThrottled, fileProgress::setPendingSnapshotBytes)
                 .writeFile();
     }
 
@@ -50,8 +50,8 @@ public final class SnapshotStarter {
     /// beginning.
     ///
     /// @return false after a timeout
-    public boolean tryAcquirePermit(long milliseconds) throws InterruptedException {
-        if (!snapshotPermit.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
+    public boolean tryAcquirePermit(long timeoutMs) throws InterruptedException {
+        if (!snapshotPermit.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS)) {
             return false;
         }
         if (isShutdownSavePending) {
@@ -62,7 +62,7 @@ public final class SnapshotStarter {
     }
 
     /// Whether a thread waits for the snapshot in progress to end.
-    public boolean hasWaiters() {
+    public boolean hasPermitWaiters() {
         return snapshotPermit.hasQueuedThreads() || isShutdownSavePending;
     }
 
@@ -76,9 +76,9 @@ public final class SnapshotStarter {
     public void acquireForShutdownSave() throws InterruptedException {
         isShutdownSavePending = true;
         while (!snapshotPermit.tryAcquire(CANCEL_RETRY_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
-            var inProgress = currentSnapshot;
-            if (inProgress != null) {
-                inProgress.cancel();
+            var runningSnapshot = currentSnapshot;
+            if (runningSnapshot != null) {
+                runningSnapshot.cancel();
             }
         }
     }
@@ -95,12 +95,12 @@ public final class SnapshotStarter {
     }
 
     /// Begins a snapshot, after [#tryAcquirePermit(long)].
-    public Snapshot begin(SnapshotSink sink, Runnable onSnapshotStart) {
+    public Snapshot beginSnapshot(SnapshotSink sink, Runnable onSnapshotStart) {
         journalApplyLock.lock();
         try {
-            var begun = keyspace.beginSnapshot(sink, () -> runJournalChange(onSnapshotStart::run));
-            currentSnapshot = begun;
-            return begun;
+            var snapshot = keyspace.beginSnapshot(sink, () -> runExcludingSnapshotStart(onSnapshotStart::run));
+            currentSnapshot = snapshot;
+            return snapshot;
         } finally {
             journalApplyLock.unlock();
         }
@@ -108,7 +108,7 @@ public final class SnapshotStarter {
 
     /// Runs a change of the journal that holds no slot lock, either before or after a snapshot notes its position.
     /// Unlike [#lockForJournalApply()], this does not wait while a snapshot waits for a slow command.
-    public synchronized <E extends Exception> void runJournalChange(Work<E> change) throws E {
+    public synchronized <E extends Exception> void runExcludingSnapshotStart(Work<E> change) throws E {
         change.run();
     }
 

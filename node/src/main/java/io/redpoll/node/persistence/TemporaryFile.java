@@ -16,24 +16,24 @@ final class TemporaryFile {
 
     private TemporaryFile() {}
 
-    /// @param purpose lower-case words with a hyphen after each; may be empty
+    /// @param fileNamePrefix lower-case words with a hyphen after each; may be empty
     /// @param extension `rdb` or `aof`
-    static Path tempPathIn(Path directory, String purpose, String extension) {
-        return directory.resolve("temp-" + purpose + PID + "." + extension);
+    static Path tempPathIn(Path directory, String fileNamePrefix, String extension) {
+        return directory.resolve("temp-" + fileNamePrefix + PID + "." + extension);
     }
 
     /// Deletes the temporary files that killed processes left behind. Called before this process creates any.
-    static void deleteAbandoned(Disk disk, Path directory) throws IOException {
+    static void deleteLeftoverFiles(Disk disk, Path directory) throws IOException {
         for (var name : disk.list(directory)) {
             var matcher = NAME_PATTERN.matcher(name);
-            if (matcher.matches() && isAbandoned(Long.parseLong(matcher.group(1)))) {
+            if (matcher.matches() && isOwnOrDeadProcess(Long.parseLong(matcher.group(1)))) {
                 disk.delete(directory.resolve(name));
                 LOG.log(Level.INFO, "Deleted {0}, which a killed process had left behind", name);
             }
         }
     }
 
-    private static boolean isAbandoned(long pid) {
+    private static boolean isOwnOrDeadProcess(long pid) {
         return pid == PID || ProcessHandle.of(pid).isEmpty();
     }
 }

@@ -27,7 +27,7 @@ public final class EpochPersistence {
 
     /// Runs a change of the journal either before or after a snapshot notes its position.
     void runBetweenSnapshots(Runnable journalChange) {
-        snapshotStarter.runJournalChange(journalChange::run);
+        snapshotStarter.runExcludingSnapshotStart(journalChange::run);
     }
 
     /// Accepts the loss of missing writes, and requests a rewrite if the file does not match the new epoch.
@@ -37,16 +37,17 @@ public final class EpochPersistence {
         if (wasAofEditedExternally
                 && isFirstEpoch
                 && localDataset.recovery().appendOnlyFile().isEnabled()) {
-            aofRewriter.requestFreshRewrite();
+            aofRewriter.requestMandatoryRewrite();
         }
-        if (localDataset.recovery().missingWrites().hasAny()) {
+        if (localDataset.recovery().missingWrites().areWritesMissing()) {
             localDataset
                     .recovery()
                     .missingWrites()
                     .acceptLoss(localDataset.journal().end());
             if (localDataset.recovery().appendOnlyFile().isEnabled()) {
                 aofRewriter
-                        .requestFreshRewrite(); // a newer version could apply the write when it loads the present file
+                        .requestMandatoryRewrite(); // a newer version could apply the write when it loads the present
+                // file
             }
         }
     }

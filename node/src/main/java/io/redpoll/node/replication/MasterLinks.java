@@ -86,7 +86,7 @@ final class MasterLinks implements AutoCloseable {
     /// Creates a link, but does not start it. There must be no current link.
     MasterLink createAndSetCurrentLink(Master master) {
         MasterLink newLink;
-        localDataset.recovery().missingWrites().beforeReplicating();
+        localDataset.recovery().missingWrites().countSkippedWritesAsLoss();
         if (master.mayReplaceReplicaData()) {
             hadCompleteCopy = false; // the data here may have nothing to do with this master
         }

@@ -142,7 +142,7 @@ final class ReplicationSection implements InfoSection {
         to.addField("durable_offset", journal.file().durable());
         to.addField("cut_off", localDataset.servingState().hasRestriction(ServingState.LEASE_EXPIRED));
         to.addField("undone_bytes", localDataset.recovery().reloader().rolledBackBytes());
-        to.addField("undone_file", localDataset.recovery().reloader().rolledBackWritesFile());
+        to.addField("undone_file", localDataset.recovery().reloader().rolledBackWritesPath());
         writeStrictModeFields(to);
     }
 

@@ -40,7 +40,7 @@ final class ReplyGates implements AcknowledgementListener {
         var journal = localDataset.journal();
         strictAgreement = new StrictAgreement(
                 connectedReplicas.quorum(), journal, isMonitoredBySentinels, localDataset.monotonicClock());
-        var journalGate = new JournalGate(journal, localDataset.recovery().appendOnlyFile()::isForRewriteOnly);
+        var journalGate = new JournalGate(journal, localDataset.recovery().appendOnlyFile()::isWriterTemporary);
         strictGate = new StrictGate(
                 journal,
                 connectedReplicas.quorum(),

@@ -156,8 +156,8 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public void beforeEpochBegins(long epoch) throws IOException {
-        localDataset.recovery().missingWrites().beforeBecomingMaster();
-        if (localDataset.recovery().missingWrites().hasAny()) {
+        localDataset.recovery().missingWrites().requireFitToBecomeMaster();
+        if (localDataset.recovery().missingWrites().areWritesMissing()) {
             psyncReplicas.endStream(MISSING_WRITE_REASON);
             replicas.disconnectAll(MISSING_WRITE_REASON);
         }

@@ -81,7 +81,7 @@ record StartFiles(
         boolean isUnchanged = localDataset.journalPosition().equals(journalEndAtStart)
                 && localDataset.journal().file().journalResetCount() == journalGenerationAtStart
                 && identity.shardId().equals(shardId)
-                && !localDataset.recovery().missingWrites().hasAny();
+                && !localDataset.recovery().missingWrites().areWritesMissing();
         return isUnchanged ? Optional.ofNullable(endOfIncompleteFiles) : Optional.empty();
     }
 }

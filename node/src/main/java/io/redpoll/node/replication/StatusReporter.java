@@ -55,7 +55,7 @@ final class StatusReporter {
         var status = basicStatus()
                 .setKeys(localDataset.keyCount())
                 .setUndoneBytes(localDataset.recovery().reloader().rolledBackBytes())
-                .setUndoneFile(localDataset.recovery().reloader().rolledBackWritesFile())
+                .setUndoneFile(localDataset.recovery().reloader().rolledBackWritesPath())
                 .setCutOff(localDataset.servingState().hasRestriction(ServingState.LEASE_EXPIRED))
                 .setLinkError(currentRole.masterLinkError());
         if (currentRole.awaitsElection()) {

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 @ChannelHandler.Sharable
 final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     /// For data files, the 128 connections of the HTTP port, and outgoing connections.
-    private static final int DESCRIPTORS_RESERVED = 208;
+    private static final int RESERVED_DESCRIPTOR_COUNT = 208;
 
     /// The sockets with the last allowed descriptors can be displaced, so that idle ones cannot keep a peer out.
     private static final int EVICTABLE_SOCKET_COUNT = 16;
@@ -37,7 +37,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     static final int QUEUED_SOCKET_HEAP_BYTES = 2 << 10;
 
     private final long descriptorLimit;
-    private final HeapAccount queuedSocketsAccount;
+    private final HeapAccount queuedSocketsHeapAccount;
     private final Runnable onRefusal;
     private final AtomicInteger servedSocketCount = new AtomicInteger();
     private final Queue<Channel> evictableSockets = new ConcurrentLinkedQueue<>();
@@ -60,39 +60,40 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         }
     }
 
-    AcceptedSockets(long descriptorsMax, HeapAccount queuedSocketsAccount, Runnable onRefusal) {
+    AcceptedSockets(long descriptorsMax, HeapAccount queuedSocketsHeapAccount, Runnable onRefusal) {
         this.descriptorLimit = descriptorLimit(descriptorsMax);
-        this.queuedSocketsAccount = queuedSocketsAccount;
+        this.queuedSocketsHeapAccount = queuedSocketsHeapAccount;
         this.onRefusal = onRefusal;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
         var socket = (Channel) accepted;
-        if (descriptorOf(socket) >= descriptorLimit) {
+        if (descriptorNumberOrEstimate(socket) >= descriptorLimit) {
             refuse(socket);
             evictOldestSocket();
-        } else if (queuedSocketsAccount.usedBytes() + QUEUED_SOCKET_HEAP_BYTES > queuedSocketsAccount.bytesMax()) {
+        } else if (queuedSocketsHeapAccount.usedBytes() + QUEUED_SOCKET_HEAP_BYTES
+                > queuedSocketsHeapAccount.bytesMax()) {
             refuse(socket);
         } else {
-            queuedSocketsAccount.forceCharge(
+            queuedSocketsHeapAccount.forceCharge(
                     QUEUED_SOCKET_HEAP_BYTES); // even if clients have used up the share, because it may be a peer
             SocketEviction.watch(socket);
             context.fireChannelRead(socket);
         }
     }
 
-    private long descriptorOf(Channel socket) {
+    private long descriptorNumberOrEstimate(Channel socket) {
         return socket instanceof UnixChannel unix
                 ? unix.fd().intValue()
-                : queuedSocketsAccount.usedBytes() / QUEUED_SOCKET_HEAP_BYTES
+                : queuedSocketsHeapAccount.usedBytes() / QUEUED_SOCKET_HEAP_BYTES
                         + servedSocketCount.get()
                         + ASSUMED_OTHER_DESCRIPTORS;
     }
 
     /// The lowest number of the descriptors that clients must leave free.
     static long descriptorLimit(long descriptorsMax) {
-        return descriptorsMax - Math.min(DESCRIPTORS_RESERVED, descriptorsMax / 3);
+        return descriptorsMax - Math.min(RESERVED_DESCRIPTOR_COUNT, descriptorsMax / 3);
     }
 
     /// Counts a socket that was closed without being served. Safe for any thread.
@@ -107,17 +108,17 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
 
     private void evictOldestSocket() {
         var oldest = evictableSockets.poll();
-        var first = oldest == null ? null : oldest.pipeline().firstContext();
-        if (first != null) {
-            first.close(); // bypasses the handlers, which might wait for the other side
+        var firstHandlerContext = oldest == null ? null : oldest.pipeline().firstContext();
+        if (firstHandlerContext != null) {
+            firstHandlerContext.close(); // bypasses the handlers, which might wait for the other side
         }
     }
 
     /// Called by the event loop of an accepted socket when it begins to serve it.
     void onRegistered(Channel socket) {
-        queuedSocketsAccount.release(QUEUED_SOCKET_HEAP_BYTES);
+        queuedSocketsHeapAccount.release(QUEUED_SOCKET_HEAP_BYTES);
         servedSocketCount.incrementAndGet();
-        if (descriptorOf(socket) >= descriptorLimit - EVICTABLE_SOCKET_COUNT) {
+        if (descriptorNumberOrEstimate(socket) >= descriptorLimit - EVICTABLE_SOCKET_COUNT) {
             evictableSockets.add(socket);
         }
         socket.closeFuture().addListener(closed -> {

@@ -19,7 +19,7 @@ final class BusyPolling implements SelectStrategy {
     private final MonotonicClock clock;
 
     /// How many polls are skipped after the next one that finds nothing.
-    private int backoffPolls = 1;
+    private int pollsToSkipAfterMiss = 1;
 
     private int pollsToSkip;
 
@@ -31,9 +31,9 @@ final class BusyPolling implements SelectStrategy {
 
     /// Returns the number of sockets that are ready, or [#SELECT] if the loop should sleep.
     @Override
-    public int calculateStrategy(IntSupplier readySockets, boolean hasTasks) throws Exception {
+    public int calculateStrategy(IntSupplier readySocketCounter, boolean hasTasks) throws Exception {
         if (hasTasks) {
-            return readySockets.get();
+            return readySocketCounter.get();
         }
         if (pollsToSkip > 0) {
             pollsToSkip--;
@@ -44,21 +44,21 @@ final class BusyPolling implements SelectStrategy {
             return SELECT;
         }
         // If a socket is ready at once, polling was not needed, so the backoff stays as it is.
-        int ready = readySockets.get();
-        return ready > 0 ? ready : poll(readySockets, pollNs);
+        int readyCount = readySocketCounter.get();
+        return readyCount > 0 ? readyCount : poll(readySocketCounter, pollNs);
     }
 
-    private int poll(IntSupplier readySockets, long pollNs) throws Exception {
+    private int poll(IntSupplier readySocketCounter, long pollNs) throws Exception {
         long beganNs = clock.nowNs();
         do {
-            int ready = readySockets.get();
-            if (ready > 0) {
-                backoffPolls = Math.max(1, backoffPolls / 2);
-                return ready;
+            int readyCount = readySocketCounter.get();
+            if (readyCount > 0) {
+                pollsToSkipAfterMiss = Math.max(1, pollsToSkipAfterMiss / 2);
+                return readyCount;
             }
         } while (clock.nowNs() - beganNs < pollNs);
-        pollsToSkip = backoffPolls;
-        backoffPolls = Math.min(SKIPPED_POLLS_MAX, backoffPolls * 2);
+        pollsToSkip = pollsToSkipAfterMiss;
+        pollsToSkipAfterMiss = Math.min(SKIPPED_POLLS_MAX, pollsToSkipAfterMiss * 2);
         return SELECT;
     }
 }

@@ -79,10 +79,11 @@ public final class ClientCommands implements Family {
     /// Replies with a line for each client, ordered by id.
     void clientList(Call call) {
         var filter = ClientFilter.forClientList(call, users, databaseCount);
-        var listed = sessions.all().stream().filter(filter::matches).sorted(Comparator.comparingLong(Session::id));
+        var matchingSessions =
+                sessions.all().stream().filter(filter::matches).sorted(Comparator.comparingLong(Session::id));
         TextReply.send(
                 call,
-                text -> listed.forEach(session ->
+                text -> matchingSessions.forEach(session ->
                         text.rawBytes((ClientLine.format(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
     }
 
@@ -142,23 +143,23 @@ public final class ClientCommands implements Family {
     void clientKill(Call call) {
         if (call.count() == 3) {
             var address = call.at(2).toString();
-            var named = sessions.all().stream()
+            var targetSession = sessions.all().stream()
                     .filter(session -> session.connection().remoteAddress().equals(address))
                     .findFirst()
                     .orElseThrow(() -> CommandException.error("No such client"));
-            killClient(named, call.session());
+            killClient(targetSession, call.session());
             call.reply().ok();
             return;
         }
         var filter = ClientFilter.forClientKill(call, users, databaseCount);
-        int killed = 0;
+        int killedCount = 0;
         for (var session : sessions.all()) {
             if (filter.matches(session)) {
                 killClient(session, call.session());
-                killed++;
+                killedCount++;
             }
         }
-        call.reply().integer(killed);
+        call.reply().integer(killedCount);
     }
 
     final Command clientUnblock = runs(
@@ -174,14 +175,15 @@ public final class ClientCommands implements Family {
             throw CommandException.error(
                     "unknown subcommand or wrong number of arguments for '" + call.at(1) + "'. Try CLIENT HELP.");
         }
-        boolean error = call.count() == 4 && call.at(3).is("ERROR");
-        if (call.count() == 4 && !error && !call.at(3).is("TIMEOUT")) {
+        boolean repliesWithError = call.count() == 4 && call.at(3).is("ERROR");
+        if (call.count() == 4 && !repliesWithError && !call.at(3).is("TIMEOUT")) {
             throw CommandException.error("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
         var session = sessions.find(call.longAt(2));
-        var waiting = session == null ? null : session.currentWait();
-        boolean ended = waiting != null && waiting.tryUnblock(error ? CommandException.UNBLOCKED_BY_CLIENT : null);
-        call.reply().integer(ended ? 1 : 0);
+        var currentWait = session == null ? null : session.currentWait();
+        boolean wasUnblocked = currentWait != null
+                && currentWait.tryUnblock(repliesWithError ? CommandException.UNBLOCKED_BY_CLIENT : null);
+        call.reply().integer(wasUnblocked ? 1 : 0);
     }
 
     private void killClient(Session session, Session caller) {

@@ -82,7 +82,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// The requests of the current read. One object for each thread, because a thread completes one read before it
     /// begins the next.
-    private static final ThreadLocal<Requests> REQUESTS = ThreadLocal.withInitial(Requests::new);
+    private static final ThreadLocal<Requests> THREAD_REQUEST_BATCH = ThreadLocal.withInitial(Requests::new);
 
     private final MonotonicClock clock;
     private final Channel channel;
@@ -93,20 +93,20 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final ServerLimits limits;
     private final Sessions sessions;
     private final Runner requestRunner;
-    private final RespReader reader;
+    private final RespReader requestParser;
     private final Session session;
     private final ReplyGate replyGate;
     private final ReplyQueue replyQueue;
     private final ClientOutput output;
     private final DeferredReplies deferredReplies = DeferredReplies.ofCurrentLoop();
-    private final ClosedConnections closedConnections;
+    private final ClosedConnections connectionsAwaitingRelease;
 
     private final boolean isPlaintext;
     private final Runnable flushTask = this::flush;
     private final Runnable resumeTask = this::resumeRequestsNow;
     private final RequestBuffer input = new RequestBuffer();
 
-    /// The limit that [#reader] applies; 0 while the client is not authenticated.
+    /// The limit that [#requestParser] applies; 0 while the client is not authenticated.
     private long argumentBytesMax;
 
     private long argumentHeapBytes;
@@ -114,7 +114,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private boolean isRunningRequests;
 
     /// Whether the rest of its requests waits until the event loop has served its other clients.
-    private boolean hasYielded;
+    private boolean hasYieldedToOtherClients;
 
     /// Whether the time slice that began at `timeSliceBeganNs` continues with the next bytes. With TLS, one
     /// socket read can deliver thousands of records.
@@ -130,10 +130,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private long lastProgressAtNs;
 
     /// Whether its requests are collected while it waits: see [#READ_PAUSE_NS_MAX].
-    private boolean isReadingAhead;
+    private boolean isBufferingInputWhileWaiting;
 
     /// Since when requests have been waiting, also across several blocking commands; the maximum if none waits.
-    private volatile long pausedSinceNs = Long.MAX_VALUE;
+    private volatile long readsPausedSinceNs = Long.MAX_VALUE;
 
     /// Whether all bytes of a half-closed connection have been read.
     private boolean hasReachedEndOfInput;
@@ -159,7 +159,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private @Nullable List<Runnable> postponedTasks;
 
     private int postponedReadBytes;
-    private boolean isAdmitted;
+    private boolean isAdmittedAsClient;
     private boolean isReleased;
 
     /// Whether [#close()] was called.
@@ -173,13 +173,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private boolean isOverMaxClients;
 
     /// Takes over the channel after the last reply: see [#handOverChannel(Consumer)].
-    private @Nullable Consumer<Channel> nextChannelOwner;
+    private @Nullable Consumer<Channel> channelHandoverTarget;
 
     /// Whether the successor has the channel, so that late tasks must neither write to it nor close it.
     private volatile boolean isChannelHandedOver;
 
     /// @param user the user of the connection: the default one, unless a certificate has named another
-    /// @param closedConnections shared by all connections of the channel's event loop
+    /// @param connectionsAwaitingRelease shared by all connections of the channel's event loop
     @SuppressWarnings("ReferenceEquality") // there is one object for the default user
     ClientConnection(
             Channel channel,
@@ -189,7 +189,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             Sessions sessions,
             ReplyGate replyGate,
             Runner requestRunner,
-            ClosedConnections closedConnections) {
+            ClosedConnections connectionsAwaitingRelease) {
         this.clock = clock;
         this.channel = channel;
         this.loop = channel.eventLoop();
@@ -199,21 +199,22 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.isPlaintext = channel.pipeline().get(SslHandler.class) == null;
         this.replyQueue = new ReplyQueue(channel, this::onRepliesSent);
         this.requestRunner = requestRunner;
-        this.closedConnections = closedConnections;
+        this.connectionsAwaitingRelease = connectionsAwaitingRelease;
         this.session = new Session(
                 sessions.nextClientId(), this, new RespWriter(channel.alloc()), clock.nowNs(), sessions.budget());
         this.output = new ClientOutput(channel, session, clock, limits, sessions, replyGate, replyQueue);
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
-        this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
+        this.requestParser = new RespReader(RespLimits.UNAUTHENTICATED);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         updateReaderLimits();
     }
 
     private void updateReaderLimits() {
-        long max = session.isAuthenticated() ? limits.argumentBytesMax() : 0;
-        if (argumentBytesMax != max) {
-            argumentBytesMax = max;
-            reader.setLimits(max == 0 ? RespLimits.UNAUTHENTICATED : RespLimits.ofClient(max));
+        long newArgumentBytesMax = session.isAuthenticated() ? limits.argumentBytesMax() : 0;
+        if (argumentBytesMax != newArgumentBytesMax) {
+            argumentBytesMax = newArgumentBytesMax;
+            requestParser.setLimits(
+                    newArgumentBytesMax == 0 ? RespLimits.UNAUTHENTICATED : RespLimits.ofClient(newArgumentBytesMax));
         }
     }
 
@@ -225,7 +226,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 && sessions.budget().hasRoomForConnection()) {
             sessions.budget().chargeHeapOrEvict(ClientBudget.BASE_HEAP_BYTES_PER_SESSION);
             sessions.add(session);
-            isAdmitted = true;
+            isAdmittedAsClient = true;
         } else {
             isOverMaxClients = true;
             sessions.surplusConnections().scheduleRefusal(loop, () -> {
@@ -236,16 +237,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    private void rejectConnection(String error) {
+    private void rejectConnection(String errorReply) {
         sessions.countRejectedConnection();
-        session.reply().error(error);
+        session.reply().error(errorReply);
         session.markClosing(); // at once, because a request may be read before the connection is closed
         closeAfterReply();
     }
 
     /// Whether [#checkLimits()] must check the client. Safe for any thread.
     boolean needsLimitCheck() {
-        return isIdle() || outputBytes() > 0 || isReadAheadDue();
+        return hasExceededIdleTimeout() || outputBytes() > 0 || shouldReadWhileWaiting();
     }
 
     /// Runs [#checkLimits()] on the event loop. Called by one other thread.
@@ -263,15 +264,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (postponedTasks != null) {
             return;
         }
-        if (isHalfClosed && output.hasUnreadBytesChanged()) {
+        if (isHalfClosed && output.pollPendingBytesChanged()) {
             lastProgressAtNs = clock.nowNs();
             session.info().markActive(lastProgressAtNs);
         }
-        if (isReadAheadDue()) {
-            isReadingAhead = true;
+        if (shouldReadWhileWaiting()) {
+            isBufferingInputWhileWaiting = true;
             channel.config().setAutoRead(true);
         }
-        if (isIdle()) {
+        if (hasExceededIdleTimeout()) {
             LOG.log(Level.FINE, "Closing idle client");
             close();
         } else {
@@ -279,29 +280,29 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    private boolean isReadAheadDue() {
+    private boolean shouldReadWhileWaiting() {
         return !channel.config().isAutoRead()
                 && !isHalfClosed
                 && session.isWaiting()
                 && input.unprocessedBytes() < READ_AHEAD_BYTES_MAX
-                && clock.nowNs() - READ_PAUSE_NS_MAX > (isBlocked() ? pausedSinceNs : lastProgressAtNs);
+                && clock.nowNs() - READ_PAUSE_NS_MAX > (isBlocked() ? readsPausedSinceNs : lastProgressAtNs);
     }
 
-    private boolean isIdle() {
+    private boolean hasExceededIdleTimeout() {
         if (isHalfClosed && clock.nowNs() - lastProgressAtNs > HALF_CLOSED_TIMEOUT_NS) {
             return true;
         }
-        long seconds = limits.idleTimeoutSeconds();
-        return seconds > 0
+        long idleTimeoutSeconds = limits.idleTimeoutSeconds();
+        return idleTimeoutSeconds > 0
                 && !session.subscriptions().isSubscriber()
                 && !session.isReplica()
                 && !session.isWaiting()
-                && clock.nowNs() - session.info().lastActiveNs() > TimeUnit.SECONDS.toNanos(seconds);
+                && clock.nowNs() - session.info().lastActiveNs() > TimeUnit.SECONDS.toNanos(idleTimeoutSeconds);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        closedConnections.releaseAll();
+        connectionsAwaitingRelease.releaseAll();
         var received = (ByteBuf) message;
         if (postponedTasks != null) {
             channel.config().setAutoRead(false);
@@ -327,7 +328,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             received.release();
             return;
         }
-        input.add(received);
+        input.appendAndTakeOwnership(received);
         if (input.unprocessedBytes() + queuedTransactionBytes() > limits.queryBufferBytesMax()) {
             LOG.log(Level.WARNING, "Closing client that reached max query buffer length: {0}", this);
             sessions.countQueryLimitDisconnection();
@@ -335,8 +336,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             close();
             return;
         }
-        if (isReadingAhead) {
-            keepPendingInput();
+        if (isBufferingInputWhileWaiting) {
+            compactOrReleaseInput();
             channel.config().setAutoRead(input.unprocessedBytes() < READ_AHEAD_BYTES_MAX);
         } else {
             runPendingRequests();
@@ -349,15 +350,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             sessions.budget().onBuffersGrown(session, readBytes);
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
-        if (isPlaintext && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
-            reads.chooseNextBuffer(readBytes, reader.incompleteArgumentBytes());
+        if (isPlaintext && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer readBufferAllocator) {
+            readBufferAllocator.chooseNextBuffer(readBytes, requestParser.incompleteArgumentBytes());
         }
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         isTimeSliceRunning = false;
-        if (channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads && reads.hasPeerClosed()) {
+        if (channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer readBufferAllocator
+                && readBufferAllocator.hasPeerClosed()) {
             isHalfClosed = true;
             closeIfPeerHasLeft();
         }
@@ -389,19 +391,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         if (mustRunAsLoopTask && !isRunningAsLoopTask) {
-            keepPendingInput();
+            compactOrReleaseInput();
             submitRequestTask();
             return;
         }
         mustRunAsLoopTask = false;
         isRunningRequests = true;
         if (session.reply().capacity() == 0) {
-            session.reply().useBuffer(deferredReplies.lendBuffer(channel.alloc()));
+            session.reply().useBuffer(deferredReplies.lendReplyBuffer(channel.alloc()));
         }
         session.deliverPushMessages();
         updateReaderLimits();
-        var requests = REQUESTS.get();
-        long queueBefore = transactionCapacityBytes();
+        var requests = THREAD_REQUEST_BATCH.get();
+        long transactionBytesBefore = transactionCapacityBytes();
         try {
             parseAndRunRequests(buffer, requests);
             accountArgumentMemory();
@@ -409,13 +411,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             isRunningRequests = false;
             requests.clearAndShrinkIfLarge();
         }
-        keepPendingInput();
-        if (transactionCapacityBytes() > queueBefore) {
-            sessions.budget().onBuffersGrown(session, transactionCapacityBytes() - queueBefore);
+        compactOrReleaseInput();
+        if (transactionCapacityBytes() > transactionBytesBefore) {
+            sessions.budget().onBuffersGrown(session, transactionCapacityBytes() - transactionBytesBefore);
         }
         session.reply().shrink(); // only the size of replies that wait is checked
         if (!isRequestTaskSubmitted || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
-            flushOrDefer();
+            flushOrDeferReplies();
         }
     }
 
@@ -428,34 +430,39 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             yieldToOtherClients();
         }
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
-            long from = buffer.memoryAddress() + buffer.readerIndex();
-            long end = buffer.memoryAddress() + buffer.writerIndex();
-            long to = Math.min(end, from + reader.incompleteRequestBytesMin() + UNACCOUNTED_PARSE_BYTES_MAX);
+            long parseStartAddress = buffer.memoryAddress() + buffer.readerIndex();
+            long inputEndAddress = buffer.memoryAddress() + buffer.writerIndex();
+            long parseEndAddress = Math.min(
+                    inputEndAddress,
+                    parseStartAddress + requestParser.incompleteRequestBytesMin() + UNACCOUNTED_PARSE_BYTES_MAX);
             requests.clear();
-            long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
-            int complete = requests.count();
-            if (complete > 0) {
-                int done = requestRunner.run(session, requests);
-                if (done > 0) {
+            long nextRequestAddress = requestParser.read(
+                    parseStartAddress, parseEndAddress, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
+            int parsedRequestCount = requests.count();
+            if (parsedRequestCount > 0) {
+                int executedRequestCount = requestRunner.run(session, requests);
+                if (executedRequestCount > 0) {
                     lastProgressAtNs = nowNs;
                 }
-                if (done < complete) {
-                    next = done == 0 ? from : requests.endAddress(done - 1);
-                    reader.reset(); // a protocol error is found again after the requests that wait
+                if (executedRequestCount < parsedRequestCount) {
+                    nextRequestAddress = executedRequestCount == 0
+                            ? parseStartAddress
+                            : requests.endAddress(executedRequestCount - 1);
+                    requestParser.reset(); // a protocol error is found again after the requests that wait
                 }
                 updateReaderLimits();
             }
-            buffer.skipBytes((int) (next - from));
+            buffer.skipBytes((int) (nextRequestAddress - parseStartAddress));
             if (mustRunAsLoopTask && !isRunningAsLoopTask) {
                 submitRequestTask();
                 break;
             }
-            if (reader.protocolError() != null && !session.isWaiting() && !session.isClosing()) {
-                session.reply().error("ERR " + reader.protocolError());
+            if (requestParser.protocolError() != null && !session.isWaiting() && !session.isClosing()) {
+                session.reply().error("ERR " + requestParser.protocolError());
                 session.markClosing();
             }
-            if (complete == 0 && next == from) {
-                if (to == end) {
+            if (parsedRequestCount == 0 && nextRequestAddress == parseStartAddress) {
+                if (parseEndAddress == inputEndAddress) {
                     break;
                 }
                 accountArgumentMemory();
@@ -473,7 +480,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             }
         }
         if (session.isWaiting() || !mayRunRequests()) {
-            pausedSinceNs = Math.min(pausedSinceNs, session.info().lastActiveNs());
+            readsPausedSinceNs = Math.min(readsPausedSinceNs, session.info().lastActiveNs());
             channel.config().setAutoRead(false);
         }
     }
@@ -493,7 +500,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public boolean mayHandOffLoop() {
-        return isRunningAsLoopTask && loop instanceof HandoffEventLoop handoff && handoff.mayHandOff();
+        return isRunningAsLoopTask && loop instanceof HandoffEventLoop handoffLoop && handoffLoop.mayHandOffToStandby();
     }
 
     @Override
@@ -509,8 +516,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         ((HandoffEventLoop) loop).takeBackFromStandby();
     }
 
-    private void runTask(Runnable task) {
-        closedConnections.releaseAll();
+    private void releaseClosedAndRunTask(Runnable task) {
+        connectionsAwaitingRelease.releaseAll();
         runOrPostpone(task);
     }
 
@@ -525,8 +532,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Continues after the event loop has served its other clients. The task needs a delay, because it would otherwise
     /// run before they are served.
     private void yieldToOtherClients() {
-        if (!hasYielded) {
-            hasYielded = true;
+        if (!hasYieldedToOtherClients) {
+            hasYieldedToOtherClients = true;
             loop.schedule(resumeTask, 1, TimeUnit.NANOSECONDS);
         }
     }
@@ -534,13 +541,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
     /// have very many arguments.
     private void accountArgumentMemory() {
-        long bytes = reader.retainedHeapBytes();
-        if (bytes != argumentHeapBytes) {
+        long retainedHeapBytes = requestParser.retainedHeapBytes();
+        if (retainedHeapBytes != argumentHeapBytes) {
             try {
-                session.chargeHeap(bytes - argumentHeapBytes);
-                argumentHeapBytes = bytes;
+                session.chargeHeap(retainedHeapBytes - argumentHeapBytes);
+                argumentHeapBytes = retainedHeapBytes;
             } catch (CommandException overLimit) {
-                reader.forgetIncompleteRequest();
+                requestParser.forgetIncompleteRequest();
                 session.reply().error(overLimit.wireBytes());
                 session.markClosing();
             }
@@ -548,11 +555,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean mayRunRequests() {
-        return !hasYielded && output.hasRoomForReplies();
+        return !hasYieldedToOtherClients && output.hasRoomForReplies();
     }
 
     /// The requests of a closing session are dropped, because they never run, and no limit applies to them.
-    private void keepPendingInput() {
+    private void compactOrReleaseInput() {
         if (session.isClosing()) {
             input.release();
         } else {
@@ -560,7 +567,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    private void flushOrDefer() {
+    private void flushOrDeferReplies() {
         if (session.isClosing() || session.isWaiting() || !replyGate.shouldSendToReplicasFirst(session)) {
             flush();
             return;
@@ -571,7 +578,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             flush();
         } else if (!isFlushDeferred) {
             isFlushDeferred = true;
-            deferredReplies.add(this, (SingleThreadEventLoop) loop);
+            deferredReplies.scheduleFlush(this, (SingleThreadEventLoop) loop);
         }
     }
 
@@ -607,12 +614,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean mustCloseOnHalfClose() {
-        return session.isReplica() || nextChannelOwner != null || isBlocked();
+        return session.isReplica() || channelHandoverTarget != null || isBlocked();
     }
 
     private boolean isBlocked() {
-        var waiting = session.currentWait();
-        return waiting != null && waiting.endsOnHalfClose();
+        var currentWait = session.currentWait();
+        return currentWait != null && currentWait.endsOnHalfClose();
     }
 
     private void flush() {
@@ -658,28 +665,29 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (replyQueue.isEmpty()) {
             unregisterSession();
             channel.writeAndFlush(channel.alloc().buffer(0))
-                    .addListener(nextChannelOwner == null ? _ -> channel.close() : _ -> execute(this::detachChannel));
+                    .addListener(
+                            channelHandoverTarget == null ? _ -> channel.close() : _ -> execute(this::detachChannel));
         }
-        if (isAdmitted && channel.isActive() && outputBytes() > 0) {
+        if (isAdmittedAsClient && channel.isActive() && outputBytes() > 0) {
             sessions.add(session); // until it has read its replies, it counts towards all limits
         }
     }
 
     /// Ends the session after the replies so far, but keeps the connection open. Called on the event loop.
     ///
-    /// @param next gets the channel without this handler, on the event loop
-    void handOverChannel(Consumer<Channel> next) {
-        nextChannelOwner = next;
+    /// @param newChannelOwner gets the channel without this handler, on the event loop
+    void handOverChannel(Consumer<Channel> newChannelOwner) {
+        channelHandoverTarget = newChannelOwner;
         session.markClosing();
     }
 
     private void detachChannel() {
-        if (!isReleased && nextChannelOwner != null && channel.isActive() && !isCloseRequested) {
+        if (!isReleased && channelHandoverTarget != null && channel.isActive() && !isCloseRequested) {
             isChannelHandedOver = true;
             channel.pipeline().remove(this);
             release();
             channel.config().setAutoRead(true).setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-            nextChannelOwner.accept(channel);
+            channelHandoverTarget.accept(channel);
         }
     }
 
@@ -692,7 +700,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        runTask(this::release);
+        releaseClosedAndRunTask(this::release);
     }
 
     /// Frees all that the client holds, without waiting until the channel is inactive: see [ClosedConnections].
@@ -710,17 +718,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void release() {
-        if (isAdmitted) {
-            isAdmitted = false;
+        if (isAdmittedAsClient) {
+            isAdmittedAsClient = false;
             if (SocketEviction.isEvicted(channel)) {
                 sessions.budget().countEviction();
             }
             sessions.remove(session);
             sessions.budget().chargeHeapOrEvict(-ClientBudget.BASE_HEAP_BYTES_PER_SESSION);
         }
-        var waiting = session.currentWait();
-        if (waiting != null) {
-            waiting.cancel();
+        var currentWait = session.currentWait();
+        if (currentWait != null) {
+            currentWait.cancel();
         }
         session.runDisconnectTasks();
         requestRunner.onSessionClosed(session);
@@ -729,7 +737,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.reply().release();
         replyQueue.close();
         input.release();
-        reader.forgetIncompleteRequest(); // a task may keep this object, and it is not charged any more
+        requestParser.forgetIncompleteRequest(); // a task may keep this object, and it is not charged any more
     }
 
     @Override
@@ -787,12 +795,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void execute(Runnable task) {
-        loop.execute(() -> runTask(task));
+        loop.execute(() -> releaseClosedAndRunTask(task));
     }
 
     @Override
     public Future<?> schedule(Runnable task, long delayMs) {
-        return loop.schedule(() -> runTask(task), delayMs, TimeUnit.MILLISECONDS);
+        return loop.schedule(() -> releaseClosedAndRunTask(task), delayMs, TimeUnit.MILLISECONDS);
     }
 
     /// Always runs as a separate task, because the caller may be processing another client's requests.
@@ -802,7 +810,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void resumeRequestsNow() {
-        closedConnections.releaseAll();
+        connectionsAwaitingRelease.releaseAll();
         if (postponedTasks != null) {
             return; // the task that has handed off the loop resumes afterwards
         }
@@ -810,10 +818,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         isRunningAsLoopTask = true;
         runAndReportExceptions(this::continueRequests);
         isRunningAsLoopTask = false;
-        var tasks = postponedTasks;
-        if (tasks != null) {
+        var tasksToRun = postponedTasks;
+        if (tasksToRun != null) {
             postponedTasks = null;
-            tasks.forEach(this::runAndReportExceptions);
+            tasksToRun.forEach(this::runAndReportExceptions);
             resumeRequests();
         }
     }
@@ -835,8 +843,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         session.info().markActive(clock.nowNs()); // a command may have waited for longer than `timeout`
-        hasYielded = false;
-        isReadingAhead = false;
+        hasYieldedToOtherClients = false;
+        isBufferingInputWhileWaiting = false;
         isTimeSliceRunning = false;
         if (!closesAfterCommand) {
             runPendingRequests();
@@ -847,9 +855,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             closeIfRequestsDone();
             return;
         }
-        flushOrDefer();
+        flushOrDeferReplies();
         if (!session.isWaiting() && mayRunRequests()) {
-            pausedSinceNs = Long.MAX_VALUE;
+            readsPausedSinceNs = Long.MAX_VALUE;
             channel.config().setAutoRead(true);
         }
         closeIfPeerHasLeft();
@@ -857,12 +865,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.
     private void closeIfRequestsDone() {
-        boolean mayHaveMore = input.unprocessedInput() != null
+        boolean mayHaveMoreRequests = input.unprocessedInput() != null
                 && !replyQueue.acceptsMoreReplies(); // a flush may have made room only just now
-        if (!session.isWaiting() && mayRunRequests() && postponedTasks == null && !mayHaveMore) {
+        if (!session.isWaiting() && mayRunRequests() && postponedTasks == null && !mayHaveMoreRequests) {
             session.markClosing();
         }
-        flushOrDefer();
+        flushOrDeferReplies();
         closeIfPeerHasLeft();
     }
 
@@ -883,11 +891,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         execute(() -> {
             isCloseQueued = false;
             closesAfterCommand = true;
-            var waiting = session.currentWait();
-            if (waiting == null) {
+            var currentWait = session.currentWait();
+            if (currentWait == null) {
                 resumeRequestsNow();
             } else {
-                waiting.tryUnblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
+                currentWait.tryUnblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
             }
         });
     }
@@ -904,7 +912,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         if (!isCloseRequested) {
             isCloseRequested = true;
-            closedConnections.add(this);
+            connectionsAwaitingRelease.add(this);
         } else if (!loop.inEventLoop()) {
             return; // each call would queue a task
         }
@@ -959,8 +967,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     @Override
-    public @Nullable ByteBuf retainRequest(long from, long to) {
-        return input.retainSliceIfLarge(from, to);
+    public @Nullable ByteBuf retainRequest(long startAddress, long endAddress) {
+        return input.retainSliceIfLarge(startAddress, endAddress);
     }
 
     @Override
@@ -985,9 +993,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public String toString() {
-        var name = session.info().name();
+        var clientName = session.info().name();
         return "client " + session.id() + " "
-                + new String(name, 0, Math.min(name.length, LOGGED_NAME_BYTES_MAX), StandardCharsets.UTF_8) + " at "
+                + new String(clientName, 0, Math.min(clientName.length, LOGGED_NAME_BYTES_MAX), StandardCharsets.UTF_8)
+                + " at "
                 + remoteAddress();
     }
 }

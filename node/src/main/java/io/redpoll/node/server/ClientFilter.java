@@ -31,20 +31,31 @@ final class ClientFilter {
 
     private static final String NEGATION_PREFIX = "NOT-";
 
-    private static final String ID = "ID";
+    private static final String ID_CRITERION = "ID";
 
     private static final Set<String> CRITERION_NAMES = criterionNames();
 
     /// The valid client flags: all that [ClientLine] can show, plus flags that never occur in this server.
-    private static final String VALID_FLAGS = "AbBcdeEgiItTMNOPrRSuUx";
+    private static final String VALID_FLAG_LETTERS = "AbBcdeEgiItTMNOPrRSuUx";
 
     /// `r`: the client understands redirections.
-    private static final String VALID_CAPABILITIES = "r";
+    private static final String VALID_CAPABILITY_LETTERS = "r";
 
     private static Set<String> criterionNames() {
         var names = new HashSet<>(Set.of("SKIPME", "MAXAGE", "IDLE"));
         for (var word : List.of(
-                ID, "TYPE", "USER", "ADDR", "LADDR", "NAME", "FLAGS", "LIB-NAME", "LIB-VER", "DB", "CAPA", "IP")) {
+                ID_CRITERION,
+                "TYPE",
+                "USER",
+                "ADDR",
+                "LADDR",
+                "NAME",
+                "FLAGS",
+                "LIB-NAME",
+                "LIB-VER",
+                "DB",
+                "CAPA",
+                "IP")) {
             names.add(word);
             names.add(NEGATION_PREFIX + word);
         }
@@ -54,18 +65,18 @@ final class ClientFilter {
     private final Call call;
     private final Users users;
     private final int databaseCount;
-    private final boolean isClientList;
-    private final Map<String, Predicate<Session>> criteria = new HashMap<>();
-    private final Set<Long> ids = new HashSet<>();
-    private final Set<Long> excludedIds = new HashSet<>();
-    private boolean skipsCaller;
+    private final boolean isForClientList;
+    private final Map<String, Predicate<Session>> criteriaByName = new HashMap<>();
+    private final Set<Long> includedClientIds = new HashSet<>();
+    private final Set<Long> excludedClientIds = new HashSet<>();
+    private boolean skipsCallingClient;
 
-    private ClientFilter(Call call, Users users, int databaseCount, boolean isClientList) {
+    private ClientFilter(Call call, Users users, int databaseCount, boolean isForClientList) {
         this.call = call;
         this.users = users;
         this.databaseCount = databaseCount;
-        this.isClientList = isClientList;
-        this.skipsCaller = !isClientList;
+        this.isForClientList = isForClientList;
+        this.skipsCallingClient = !isForClientList;
     }
 
     /// The filter of CLIENT LIST, which includes the caller by default.
@@ -88,22 +99,22 @@ final class ClientFilter {
             if (!options.hasArgumentsLeft(1)) {
                 throw SYNTAX;
             }
-            var word = Ascii.toUpperCase(options.currentArgument().toString());
-            if (word.equals("SKIPME")) {
-                skipsCaller = parseYesOrNo(options);
-            } else if (word.equals("MAXAGE")) {
-                long seconds = parsePositive(options.value(), "maxage");
-                criteria.put(word, session -> session.info().ageSeconds() >= seconds);
-            } else if (word.equals("IDLE")) {
-                long seconds = parsePositive(options.value(), "idle");
-                criteria.put(word, session -> session.info().idleSeconds() >= seconds);
-            } else if (word.startsWith(NEGATION_PREFIX)) {
-                criteria.put(
-                        word,
-                        parseCriterion(word.substring(NEGATION_PREFIX.length()), true, options)
+            var criterionName = Ascii.toUpperCase(options.currentArgument().toString());
+            if (criterionName.equals("SKIPME")) {
+                skipsCallingClient = parseYesOrNo(options);
+            } else if (criterionName.equals("MAXAGE")) {
+                long ageSecondsMin = parsePositive(options.value(), "maxage");
+                criteriaByName.put(criterionName, session -> session.info().ageSeconds() >= ageSecondsMin);
+            } else if (criterionName.equals("IDLE")) {
+                long idleSecondsMin = parsePositive(options.value(), "idle");
+                criteriaByName.put(criterionName, session -> session.info().idleSeconds() >= idleSecondsMin);
+            } else if (criterionName.startsWith(NEGATION_PREFIX)) {
+                criteriaByName.put(
+                        criterionName,
+                        parseCriterion(criterionName.substring(NEGATION_PREFIX.length()), true, options)
                                 .negate());
             } else {
-                criteria.put(word, parseCriterion(word, false, options));
+                criteriaByName.put(criterionName, parseCriterion(criterionName, false, options));
             }
         }
         return this;
@@ -127,9 +138,9 @@ final class ClientFilter {
         return value.toLong();
     }
 
-    private Predicate<Session> parseCriterion(String word, boolean isNegated, Options options) {
-        return switch (word) {
-            case ID -> isNegated ? parseExcludedIds(options) : parseIds(options);
+    private Predicate<Session> parseCriterion(String criterionName, boolean isNegated, Options options) {
+        return switch (criterionName) {
+            case ID_CRITERION -> isNegated ? parseExcludedIds(options) : parseIds(options);
             case "TYPE" -> {
                 var type = ClientType.parse(options.value());
                 yield session -> type == ClientType.of(session);
@@ -148,12 +159,12 @@ final class ClientFilter {
             }
             case "USER" -> userCriterion(options.value());
             case "NAME" -> {
-                var name = options.value().toBytes();
-                yield session -> Arrays.equals(name, session.info().name());
+                var clientName = options.value().toBytes();
+                yield session -> Arrays.equals(clientName, session.info().name());
             }
             case "LIB-NAME" -> {
-                var name = options.value().toBytes();
-                yield session -> Arrays.equals(name, session.info().libraryName());
+                var libraryName = options.value().toBytes();
+                yield session -> Arrays.equals(libraryName, session.info().libraryName());
             }
             case "LIB-VER" -> {
                 var version = options.value().toBytes();
@@ -164,17 +175,18 @@ final class ClientFilter {
                 yield session -> session.db() == db;
             }
             case "FLAGS" -> {
-                var flags =
-                        parseFlagLetters(options.value(), VALID_FLAGS, "flags", isNegated ? "NOT-FLAGS" : "provided");
+                var flags = parseFlagLetters(
+                        options.value(), VALID_FLAG_LETTERS, "flags", isNegated ? "NOT-FLAGS" : "provided");
                 yield session -> {
-                    var shown = ClientLine.flags(session);
-                    return flags.chars().allMatch(flag -> shown.indexOf(flag) >= 0);
+                    var clientFlags = ClientLine.flagLettersOf(session);
+                    return flags.chars().allMatch(flag -> clientFlags.indexOf(flag) >= 0);
                 };
             }
             case "CAPA" -> {
-                var wanted = parseFlagLetters(
-                        options.value(), VALID_CAPABILITIES, "capa", isNegated ? "NOT-CAPA" : "provided");
-                yield session -> wanted.isEmpty() || session.options().followsRedirects();
+                var requiredCapabilities = parseFlagLetters(
+                        options.value(), VALID_CAPABILITY_LETTERS, "capa", isNegated ? "NOT-CAPA" : "provided");
+                yield session ->
+                        requiredCapabilities.isEmpty() || session.options().followsRedirects();
             }
             default -> throw SYNTAX;
         };
@@ -184,12 +196,13 @@ final class ClientFilter {
     private Predicate<Session> parseIds(Options options) {
         do {
             var id = options.value();
-            if (!id.isLong() || (!isClientList && id.toLong() < 1)) {
-                throw CommandException.error(isClientList ? "Invalid client ID" : "client-id should be greater than 0");
+            if (!id.isLong() || (!isForClientList && id.toLong() < 1)) {
+                throw CommandException.error(
+                        isForClientList ? "Invalid client ID" : "client-id should be greater than 0");
             }
-            ids.add(id.toLong());
+            includedClientIds.add(id.toLong());
         } while (options.hasArgumentsLeft(1) && isClientIdArgument(call.at(options.argumentIndex() + 1)));
-        return session -> ids.contains(session.id());
+        return session -> includedClientIds.contains(session.id());
     }
 
     /// Parses the client ids of `NOT-ID`, which only Valkey has.
@@ -202,56 +215,57 @@ final class ClientFilter {
             if (id.toLong() < 1) {
                 throw CommandException.error("client-id should be greater than 0");
             }
-            excludedIds.add(id.toLong());
+            excludedClientIds.add(id.toLong());
         } while (options.hasArgumentsLeft(1)
                 && call.at(options.argumentIndex() + 1).isLong());
-        return session -> excludedIds.contains(session.id());
+        return session -> excludedClientIds.contains(session.id());
     }
 
     /// As in Redis: in CLIENT LIST, an argument after an id that is not a criterion must be an id, too.
     private boolean isClientIdArgument(Slice word) {
-        return word.isLong() || (isClientList && !CRITERION_NAMES.contains(Ascii.toUpperCase(word.toString())));
+        return word.isLong() || (isForClientList && !CRITERION_NAMES.contains(Ascii.toUpperCase(word.toString())));
     }
 
-    private Predicate<Session> userCriterion(Slice name) {
-        var user = users.find(Users.toLatin1(name));
+    private Predicate<Session> userCriterion(Slice userName) {
+        var user = users.find(Users.toLatin1(userName));
         if (user == null) {
-            throw CommandException.error("No such user '" + name + "'");
+            throw CommandException.error("No such user '" + userName + "'");
         }
         return session -> session.user() == user;
     }
 
     private long parseDatabase(Slice value, boolean isNegated) {
-        var name = isNegated ? "NOT-DB" : "DB";
+        var criterionName = isNegated ? "NOT-DB" : "DB";
         if (!value.isLong() || value.toLong() != (int) value.toLong()) {
-            throw CommandException.error(name + " is not an integer or out of range");
+            throw CommandException.error(criterionName + " is not an integer or out of range");
         }
         if (value.toLong() < 0 || value.toLong() >= databaseCount) {
-            throw CommandException.error(name + " number should be between 0 and " + (databaseCount - 1));
+            throw CommandException.error(criterionName + " number should be between 0 and " + (databaseCount - 1));
         }
         return value.toLong();
     }
 
-    private static String parseFlagLetters(Slice value, String validLetters, String what, String filter) {
+    private static String parseFlagLetters(Slice value, String validLetters, String letterKind, String filterName) {
         var letters = value.toString();
         if (letters.chars().anyMatch(letter -> validLetters.indexOf(letter) < 0)) {
-            throw CommandException.error("Unknown " + what + " found in the " + filter + " filter: " + letters);
+            throw CommandException.error(
+                    "Unknown " + letterKind + " found in the " + filterName + " filter: " + letters);
         }
         return CharMatcher.anyOf(letters)
                 .retainFrom(validLetters); // each once, because each client is compared with them
     }
 
     private static String hostOf(String address) {
-        int colon = address.lastIndexOf(':');
-        var host = colon < 0 ? address : address.substring(0, colon);
+        int colonIndex = address.lastIndexOf(':');
+        var host = colonIndex < 0 ? address : address.substring(0, colonIndex);
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
     }
 
     boolean matches(Session session) {
-        if (skipsCaller && session == call.session()) {
+        if (skipsCallingClient && session == call.session()) {
             return false;
         }
-        for (var criterion : criteria.values()) {
+        for (var criterion : criteriaByName.values()) {
             if (!criterion.test(session)) {
                 return false;
             }

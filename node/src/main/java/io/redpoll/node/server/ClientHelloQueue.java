@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// a key exchange and a signature, and anybody can send thousands at once. Owned by its event loop.
 final class ClientHelloQueue {
     /// A turn is as long as the other work since the last one, within these bounds.
-    private static final long TURN_NS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long TIME_SLICE_NS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private static final long TURN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long TIME_SLICE_NS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// The type of a record with a ServerHello, the offset of its random bytes, and how these begin in a
     /// HelloRetryRequest (RFC 8446, section 4.1.3).
@@ -28,7 +28,7 @@ final class ClientHelloQueue {
 
     private final EventLoop loop;
     private final Queue<Gate> waitingConnections = new ArrayDeque<>();
-    private boolean isTurnScheduled;
+    private boolean isProcessingScheduled;
     private long scheduledAtNs;
 
     ClientHelloQueue(EventLoop loop) {
@@ -36,80 +36,85 @@ final class ClientHelloQueue {
     }
 
     /// A handler that sits before the one for TLS. Another one before it must limit the received bytes.
-    ChannelHandler newHandler() {
+    ChannelHandler newQueueingHandler() {
         return new Gate();
     }
 
-    private void scheduleTurn() {
-        if (!isTurnScheduled && !waitingConnections.isEmpty()) {
-            isTurnScheduled = true;
+    private void scheduleProcessing() {
+        if (!isProcessingScheduled && !waitingConnections.isEmpty()) {
+            isProcessingScheduled = true;
             scheduledAtNs = System.nanoTime();
-            loop.schedule(this::runTurn, 1, TimeUnit.NANOSECONDS); // without a delay, it would run before other clients
+            loop.schedule(
+                    this::processQueuedHellos,
+                    1,
+                    TimeUnit.NANOSECONDS); // without a delay, it would run before other clients
         }
     }
 
-    private void runTurn() {
-        isTurnScheduled = false;
+    private void processQueuedHellos() {
+        isProcessingScheduled = false;
         long beganNs = System.nanoTime();
-        long turnNs = Math.clamp(beganNs - scheduledAtNs, TURN_NS_MIN, TURN_NS_MAX);
+        long timeSliceNs = Math.clamp(beganNs - scheduledAtNs, TIME_SLICE_NS_MIN, TIME_SLICE_NS_MAX);
         do {
             waitingConnections.remove().forwardHeldBytes();
-        } while (!waitingConnections.isEmpty() && System.nanoTime() - beganNs < turnNs);
-        scheduleTurn();
+        } while (!waitingConnections.isEmpty() && System.nanoTime() - beganNs < timeSliceNs);
+        scheduleProcessing();
     }
 
     /// A HelloRetryRequest does not count, because a second ClientHello follows it.
-    private static boolean isServerHello(ByteBuf record) {
-        int start = record.readerIndex();
-        return record.readableBytes() >= SERVER_RANDOM_OFFSET + Long.BYTES
-                && record.getByte(start) == HANDSHAKE_RECORD_TYPE
-                && record.getLong(start + SERVER_RANDOM_OFFSET) != HELLO_RETRY_RANDOM_PREFIX;
+    private static boolean isServerHello(ByteBuf tlsRecord) {
+        int recordStartIndex = tlsRecord.readerIndex();
+        return tlsRecord.readableBytes() >= SERVER_RANDOM_OFFSET + Long.BYTES
+                && tlsRecord.getByte(recordStartIndex) == HANDSHAKE_RECORD_TYPE
+                && tlsRecord.getLong(recordStartIndex + SERVER_RANDOM_OFFSET) != HELLO_RETRY_RANDOM_PREFIX;
     }
 
     /// Holds back what a connection receives until the server has answered. No requests can come before that.
     private final class Gate extends ChannelDuplexHandler {
         private @Nullable ChannelHandlerContext context;
-        private @Nullable ByteBuf heldBytes;
+        private @Nullable ByteBuf heldClientBytes;
         private boolean hasSentServerHello;
 
         @Override
-        public void channelRead(ChannelHandlerContext from, Object message) {
+        public void channelRead(ChannelHandlerContext inboundContext, Object message) {
             var received = (ByteBuf) message;
-            if (heldBytes == null) {
-                context = from;
-                heldBytes = from.alloc().buffer(received.readableBytes());
+            if (heldClientBytes == null) {
+                context = inboundContext;
+                heldClientBytes = inboundContext.alloc().buffer(received.readableBytes());
                 waitingConnections.add(this);
-                scheduleTurn();
+                scheduleProcessing();
             }
-            heldBytes.writeBytes(received);
+            heldClientBytes.writeBytes(received);
             received.release();
         }
 
         void forwardHeldBytes() {
-            var received = heldBytes;
-            var to = context;
-            if (received == null || to == null || !to.channel().isActive()) {
+            var received = heldClientBytes;
+            var inboundContext = context;
+            if (received == null
+                    || inboundContext == null
+                    || !inboundContext.channel().isActive()) {
                 return;
             }
-            heldBytes = null;
-            to.fireChannelRead(received).fireChannelReadComplete();
-            if (hasSentServerHello && !to.isRemoved()) {
-                to.pipeline().remove(this);
+            heldClientBytes = null;
+            inboundContext.fireChannelRead(received).fireChannelReadComplete();
+            if (hasSentServerHello && !inboundContext.isRemoved()) {
+                inboundContext.pipeline().remove(this);
             }
         }
 
         @Override
-        public void write(ChannelHandlerContext to, Object message, ChannelPromise promise) {
-            hasSentServerHello |= message instanceof ByteBuf record && isServerHello(record);
-            to.write(message, promise);
+        public void write(ChannelHandlerContext outboundContext, Object message, ChannelPromise promise) {
+            hasSentServerHello |= message instanceof ByteBuf tlsRecord && isServerHello(tlsRecord);
+            outboundContext.write(message, promise);
         }
 
         @Override
-        public void handlerRemoved(ChannelHandlerContext from) {
+        public void handlerRemoved(ChannelHandlerContext removedContext) {
             context = null;
-            if (heldBytes != null) {
-                heldBytes.release();
-                heldBytes = null;
+            if (heldClientBytes != null) {
+                heldClientBytes.release();
+                heldClientBytes = null;
             }
         }
     }

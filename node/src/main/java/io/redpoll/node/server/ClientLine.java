@@ -16,13 +16,13 @@ public final class ClientLine {
     public static String format(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
-        var command = session.info().lastCommandName();
+        var lastCommandName = session.info().lastCommandName();
         var tracking = session.subscriptions().tracking();
-        long input = connection.inputBytes();
-        long free = connection.inputBytesFree();
-        long reply = session.reply().capacity();
-        long output = connection.outputBytes();
-        long queued = transaction == null ? 0 : transaction.queueBytes();
+        long inputBytes = connection.inputBytes();
+        long inputBytesFree = connection.inputBytesFree();
+        long replyBufferBytes = session.reply().capacity();
+        long outputBytes = connection.outputBytes();
+        long queuedTransactionBytes = transaction == null ? 0 : transaction.queueBytes();
         return "id=" + session.id()
                 + " addr=" + connection.remoteAddress()
                 + " laddr=" + connection.localAddress()
@@ -30,25 +30,25 @@ public final class ClientLine {
                 + " name=" + asciiString(session.info().name())
                 + " age=" + session.info().ageSeconds()
                 + " idle=" + session.info().idleSeconds()
-                + " flags=" + flags(session)
+                + " flags=" + flagLettersOf(session)
                 + " db=" + session.db()
                 + " sub=" + session.subscriptions().channelCount()
                 + " psub=" + session.subscriptions().patternCount()
                 + " ssub=" + session.subscriptions().shardChannelCount()
                 + " multi=" + (transaction != null && transaction.isInMulti() ? transaction.commandCount() : -1)
                 + " watch=" + (transaction == null ? 0 : transaction.watchedKeyCount())
-                + " qbuf=" + input
-                + " qbuf-free=" + free
+                + " qbuf=" + inputBytes
+                + " qbuf-free=" + inputBytesFree
                 + " argv-mem=0" // arguments stay where they came
-                + " multi-mem=" + queued
-                + " rbs=" + reply
-                + " rbp=" + reply
+                + " multi-mem=" + queuedTransactionBytes
+                + " rbs=" + replyBufferBytes
+                + " rbp=" + replyBufferBytes
                 + " obl=" + 0 // a reply in progress is no output yet
                 + " oll=" + connection.outputBufferCount()
-                + " omem=" + output
+                + " omem=" + outputBytes
                 + " tot-mem=" + ClientBudget.bytesHeldBy(session)
-                + " events=" + (output > 0 ? "rw" : "r")
-                + " cmd=" + (command == null ? "NULL" : command)
+                + " events=" + (outputBytes > 0 ? "rw" : "r")
+                + " cmd=" + (lastCommandName == null ? "NULL" : lastCommandName)
                 + " user=" + Ascii.truncate(session.user().name(), USER_NAME_LENGTH_MAX, "...")
                 + " redir=" + (tracking == null ? -1 : tracking.redirectClientId())
                 + " resp=" + session.reply().protocol()
@@ -64,7 +64,7 @@ public final class ClientLine {
     }
 
     /// The flags in the format of Redis (networking.c, catClientInfoString); `N` if there are none.
-    static String flags(Session session) {
+    static String flagLettersOf(Session session) {
         var transaction = session.transaction();
         var tracking = session.subscriptions().tracking();
         var flags = new StringBuilder();

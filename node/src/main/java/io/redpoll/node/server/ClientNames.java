@@ -6,7 +6,7 @@ import io.redpoll.platform.bytes.Slice;
 /// Checks the names of clients and their libraries: they must not break the lines of CLIENT LIST.
 final class ClientNames {
     /// The longest name. CLIENT LIST shows the names of all clients.
-    private static final int BYTES_MAX = 1024;
+    private static final int NAME_BYTES_MAX = 1024;
 
     private ClientNames() {}
 
@@ -16,13 +16,14 @@ final class ClientNames {
     }
 
     /// Like [#requireValid(Slice)], with a description for the error.
-    static Slice requireValid(Slice text, String description) {
-        if (text.length() > BYTES_MAX) {
+    static Slice requireValid(Slice text, String subjectInError) {
+        if (text.length() > NAME_BYTES_MAX) {
             throw CommandException.ARGUMENT_TOO_LONG;
         }
         for (int i = 0; i < text.length(); i++) {
             if (text.at(i) < '!' || text.at(i) > '~') {
-                throw CommandException.error(description + " cannot contain spaces, newlines or special characters.");
+                throw CommandException.error(
+                        subjectInError + " cannot contain spaces, newlines or special characters.");
             }
         }
         return text;

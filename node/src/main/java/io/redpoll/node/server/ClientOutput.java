@@ -34,10 +34,10 @@ final class ClientOutput {
     private final ServerLimits limits;
     private final Sessions sessions;
     private final ReplyGate replyGate;
-    private final ReplyQueue replies;
-    private final UnreadOutput unreadOutput = new UnreadOutput();
+    private final ReplyQueue replyQueue;
+    private final UnreadOutput outputLimitTracker = new UnreadOutput();
     private long bytesSent;
-    private long lastUnreadBytes;
+    private long lastSocketPendingBytes;
 
     private volatile boolean hasRefusedReply;
 
@@ -48,14 +48,14 @@ final class ClientOutput {
             ServerLimits limits,
             Sessions sessions,
             ReplyGate replyGate,
-            ReplyQueue replies) {
+            ReplyQueue replyQueue) {
         this.channel = channel;
         this.session = session;
         this.clock = clock;
         this.limits = limits;
         this.sessions = sessions;
         this.replyGate = replyGate;
-        this.replies = replies;
+        this.replyQueue = replyQueue;
     }
 
     /// Leaves small replies in the session's buffer if the client is behind, so that they are sent together once it has
@@ -63,7 +63,7 @@ final class ClientOutput {
     ///
     /// @return false if the replies are to be sent now
     boolean bufferRepliesIfClientLags() {
-        if (replies.acceptsMoreReplies() || session.reply().size() > flushThresholdBytes() || session.isReplica()) {
+        if (replyQueue.acceptsMoreReplies() || session.reply().size() > flushThresholdBytes() || session.isReplica()) {
             return false;
         }
         enforceOutputLimit();
@@ -82,11 +82,11 @@ final class ClientOutput {
 
     /// Sends the replies in the session's buffer.
     void sendReplies() {
-        var bytes = session.reply().takeBuffer();
-        if (bytes != null && session.isReplica()) {
-            dropReplyAndCloseReplica(bytes);
-        } else if (bytes != null) {
-            send(bytes);
+        var replyBuffer = session.reply().takeBuffer();
+        if (replyBuffer != null && session.isReplica()) {
+            dropReplyAndCloseReplica(replyBuffer);
+        } else if (replyBuffer != null) {
+            send(replyBuffer);
         }
     }
 
@@ -98,7 +98,7 @@ final class ClientOutput {
     ///
     /// @return false if the message was appended, so that the caller must flush the replies
     boolean sendMessage(ByteBuf message) {
-        if (!replies.acceptsMoreReplies() && message.readableBytes() < FLUSH_THRESHOLD_BYTES) {
+        if (!replyQueue.acceptsMoreReplies() && message.readableBytes() < FLUSH_THRESHOLD_BYTES) {
             session.reply().appendAndRelease(message);
             return false;
         }
@@ -114,29 +114,29 @@ final class ClientOutput {
     }
 
     /// Sends replies, after those that are held.
-    private void send(ByteBuf bytes) {
-        int capacity = bytes.capacity();
-        boolean mayFillSocket = bytes.readableBytes() > UNACCOUNTED_REPLY_BYTES_MAX;
-        countSentBytes(bytes);
-        replies.send(bytes, replyGate.sendConditionFor(session));
+    private void send(ByteBuf replyBuffer) {
+        int capacity = replyBuffer.capacity();
+        boolean mayFillSocket = replyBuffer.readableBytes() > UNACCOUNTED_REPLY_BYTES_MAX;
+        countSentBytes(replyBuffer);
+        replyQueue.send(replyBuffer, replyGate.sendConditionFor(session));
         enforceOutputLimit();
         if (mayFillSocket || socketPendingBytes() > 0) {
             sessions.budget().onBuffersGrown(session, capacity);
         }
     }
 
-    private void countSentBytes(ByteBuf bytes) {
-        bytesSent += bytes.readableBytes();
-        sessions.countBytesSent(bytes.readableBytes());
+    private void countSentBytes(ByteBuf replyBuffer) {
+        bytesSent += replyBuffer.readableBytes();
+        sessions.countBytesSent(replyBuffer.readableBytes());
     }
 
     /// Drops a reply to a replica and closes the connection, as Redis does. The replica would mistake the reply for a
     /// part of the replication stream.
-    private void dropReplyAndCloseReplica(ByteBuf bytes) {
-        bytes.release();
-        var command = session.info().lastCommandName();
+    private void dropReplyAndCloseReplica(ByteBuf replyBuffer) {
+        replyBuffer.release();
+        var lastCommandName = session.info().lastCommandName();
         LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
-            command == null ? "" : command, session.connection()
+            lastCommandName == null ? "" : lastCommandName, session.connection()
         });
         session.markClosing();
     }
@@ -144,29 +144,31 @@ final class ClientOutput {
     /// Closes the client if it has too many unread replies. A replica's limit is checked by the replication code
     /// instead, because most of its unread data is still held there.
     void enforceOutputLimit() {
-        long bytes = session.isReplica() ? 0 : unreadBytes();
-        if (bytes == 0) {
-            unreadOutput.reset();
+        long unreadByteCount = session.isReplica() ? 0 : unreadBytes();
+        if (unreadByteCount == 0) {
+            outputLimitTracker.reset();
             return;
         }
         boolean isOverLimit = session.isAuthenticated()
-                ? unreadOutput.exceedsLimit(
-                        bytes, limits.outputLimit(session.subscriptions().isSubscriber()), clock.nowNs())
-                : bytes > UNAUTHENTICATED_UNREAD_BYTES_MAX;
+                ? outputLimitTracker.exceedsLimit(
+                        unreadByteCount,
+                        limits.outputLimit(session.subscriptions().isSubscriber()),
+                        clock.nowNs())
+                : unreadByteCount > UNAUTHENTICATED_UNREAD_BYTES_MAX;
         if (isOverLimit && !session.isClosing()) {
             session.markClosing();
-            closeForOutputLimit(bytes);
+            closeForOutputLimit(unreadByteCount);
         }
     }
 
     /// Checks the hard limit of `client-output-buffer-limit` and the clients' memory budget. The soft limit is not
     /// checked here, because it applies only to replies that were already sent.
-    boolean acceptReplyOrClose(long bytes) {
-        long hardBytes =
+    boolean acceptReplyOrClose(long replyBytes) {
+        long hardLimitBytes =
                 limits.outputLimit(session.subscriptions().isSubscriber()).hardLimitBytes();
-        long unreadBytes = socketPendingBytes() + bytes;
-        boolean isOverLimit = hardBytes > 0 && unreadBytes > hardBytes;
-        if (!isOverLimit && sessions.budget().tryMakeRoomForReply(session, bytes)) {
+        long unreadBytes = socketPendingBytes() + replyBytes;
+        boolean isOverLimit = hardLimitBytes > 0 && unreadBytes > hardLimitBytes;
+        if (!isOverLimit && sessions.budget().tryMakeRoomForReply(session, replyBytes)) {
             return true;
         }
         if (channel.isOpen() && !hasRefusedReply) { // the command may continue, and check again
@@ -176,9 +178,9 @@ final class ClientOutput {
         return false;
     }
 
-    private void closeForOutputLimit(long bytes) {
+    private void closeForOutputLimit(long unreadByteCount) {
         LOG.log(Level.WARNING, "Closing {0}: {1} bytes of unread replies, more than its limit", new Object[] {
-            session.connection(), Long.toString(bytes)
+            session.connection(), Long.toString(unreadByteCount)
         });
         sessions.countOutputLimitDisconnection();
         session.connection().close();
@@ -194,21 +196,21 @@ final class ClientOutput {
     }
 
     /// Whether the number of unread bytes has changed since the last call.
-    boolean hasUnreadBytesChanged() {
-        long before = lastUnreadBytes;
-        lastUnreadBytes = socketPendingBytes();
-        return lastUnreadBytes != before;
+    boolean pollPendingBytesChanged() {
+        long previousPendingBytes = lastSocketPendingBytes;
+        lastSocketPendingBytes = socketPendingBytes();
+        return lastSocketPendingBytes != previousPendingBytes;
     }
 
     /// Whether more requests may run, although the client may not have read the last replies.
     boolean hasRoomForReplies() {
-        return replies.acceptsMoreReplies() || unreadBytes() < UNREAD_BYTES_MAX;
+        return replyQueue.acceptsMoreReplies() || unreadBytes() < UNREAD_BYTES_MAX;
     }
 
     /// The bytes that were sent, but that the socket has not taken yet.
     long socketPendingBytes() {
         var outbound = channel.unsafe().outboundBuffer();
-        return replies.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
+        return replyQueue.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
     }
 
     long bytesSent() {

@@ -19,14 +19,14 @@ import java.util.concurrent.TimeUnit;
 /// CLIENT PAUSE and CLIENT UNPAUSE: hold back the commands of all clients, or only writes.
 public final class ClientPauseCommands implements Family {
     /// How often to check whether a pause has ended, because a shorter pause may have replaced it.
-    private static final long END_CHECK_PERIOD_MS = 100;
+    private static final long PAUSE_END_CHECK_PERIOD_MS = 100;
 
     private final Pauses pauses;
     private final MonotonicClock clock;
     private final ScheduledExecutorService timer;
 
     /// Whether a check for the end of the pause is scheduled.
-    private boolean isCheckScheduled;
+    private boolean isPauseEndCheckScheduled;
 
     /// @param timer ends a pause when it times out
     public ClientPauseCommands(Pauses pauses, MonotonicClock clock, ScheduledExecutorService timer) {
@@ -56,25 +56,26 @@ public final class ClientPauseCommands implements Family {
         if (!pausesAllCommands && !call.at(3).is("WRITE")) {
             throw CommandException.error("CLIENT PAUSE mode must be WRITE or ALL");
         }
-        long ms = call.timeoutMsAt(2);
-        pauses.pauseClients(ms, pausesAllCommands, clock.nowNs());
-        scheduleEndCheck(ms);
+        long pauseDurationMs = call.timeoutMsAt(2);
+        pauses.pauseClients(pauseDurationMs, pausesAllCommands, clock.nowNs());
+        schedulePauseEndCheck(pauseDurationMs);
         call.reply().ok();
     }
 
     /// Schedules a check for the end of the pause, unless one is already scheduled. One timer task serves all pauses.
-    private synchronized void scheduleEndCheck(long ms) {
-        if (!isCheckScheduled) {
-            isCheckScheduled = true;
-            timer.schedule(this::checkPauseEnd, Math.min(ms, END_CHECK_PERIOD_MS), TimeUnit.MILLISECONDS);
+    private synchronized void schedulePauseEndCheck(long remainingPauseMs) {
+        if (!isPauseEndCheckScheduled) {
+            isPauseEndCheckScheduled = true;
+            timer.schedule(
+                    this::endPauseIfDue, Math.min(remainingPauseMs, PAUSE_END_CHECK_PERIOD_MS), TimeUnit.MILLISECONDS);
         }
     }
 
-    private synchronized void checkPauseEnd() {
-        isCheckScheduled = false;
-        long leftMs = pauses.endClientPauseIfDue(clock.nowNs());
-        if (leftMs > 0) {
-            scheduleEndCheck(leftMs);
+    private synchronized void endPauseIfDue() {
+        isPauseEndCheckScheduled = false;
+        long remainingPauseMs = pauses.endClientPauseIfDue(clock.nowNs());
+        if (remainingPauseMs > 0) {
+            schedulePauseEndCheck(remainingPauseMs);
         }
     }
 

@@ -13,20 +13,20 @@ enum ClientType {
     MASTER;
 
     /// @throws CommandException if it is not a type
-    static ClientType parse(Slice word) {
-        if (word.is("normal")) {
+    static ClientType parse(Slice typeName) {
+        if (typeName.is("normal")) {
             return NORMAL;
         }
-        if (word.is("pubsub")) {
+        if (typeName.is("pubsub")) {
             return PUBSUB;
         }
-        if (word.is("replica") || word.is("slave")) {
+        if (typeName.is("replica") || typeName.is("slave")) {
             return REPLICA;
         }
-        if (word.is("master") || word.is("primary")) {
+        if (typeName.is("master") || typeName.is("primary")) {
             return MASTER;
         }
-        throw CommandException.error("Unknown client type '" + word + "'");
+        throw CommandException.error("Unknown client type '" + typeName + "'");
     }
 
     static ClientType of(Session session) {

@@ -12,15 +12,16 @@ import org.jspecify.annotations.Nullable;
 public final class ClientsSection implements InfoSection {
     private final Sessions sessions;
     private final ServerLimits limits;
-    private final @Nullable KeyWaits waits;
+    private final @Nullable KeyWaits blockedClients;
     private final @Nullable Watches watches;
 
-    /// @param waits null in a process without data
+    /// @param blockedClients null in a process without data
     /// @param watches null in a process without data
-    public ClientsSection(Sessions sessions, ServerLimits limits, @Nullable KeyWaits waits, @Nullable Watches watches) {
+    public ClientsSection(
+            Sessions sessions, ServerLimits limits, @Nullable KeyWaits blockedClients, @Nullable Watches watches) {
         this.sessions = sessions;
         this.limits = limits;
-        this.waits = waits;
+        this.blockedClients = blockedClients;
         this.watches = watches;
     }
 
@@ -30,27 +31,29 @@ public final class ClientsSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
-        long input = 0;
-        long output = 0;
+    public void writeFields(InfoLines infoLines) {
+        long largestInputBytes = 0;
+        long largestOutputBytes = 0;
         for (var session : sessions.all()) {
-            input = Math.max(input, session.connection().inputBytes());
-            output = Math.max(output, session.connection().outputBytes());
+            largestInputBytes = Math.max(largestInputBytes, session.connection().inputBytes());
+            largestOutputBytes =
+                    Math.max(largestOutputBytes, session.connection().outputBytes());
         }
-        long replicas = 0;
-        long subscribers = 0;
-        long watching = 0;
+        long replicaCount = 0;
+        long subscriberCount = 0;
+        long watchingClientCount = 0;
         for (var session : sessions.all()) {
-            replicas += session.isReplica() ? 1 : 0;
-            subscribers += session.subscriptions().isSubscriber() ? 1 : 0;
+            replicaCount += session.isReplica() ? 1 : 0;
+            subscriberCount += session.subscriptions().isSubscriber() ? 1 : 0;
             var transaction = session.transaction();
-            watching += transaction == null || transaction.watchedKeyCount() == 0 ? 0 : 1;
+            watchingClientCount += transaction == null || transaction.watchedKeyCount() == 0 ? 0 : 1;
         }
-        to.addField("connected_clients", sessions.count() - replicas)
+        infoLines
+                .addField("connected_clients", sessions.count() - replicaCount)
                 .addField("cluster_connections", 0)
                 .addField("maxclients", limits.clientsMax())
-                .addField("client_recent_max_input_buffer", input)
-                .addField("client_recent_max_output_buffer", output)
+                .addField("client_recent_max_input_buffer", largestInputBytes)
+                .addField("client_recent_max_output_buffer", largestOutputBytes)
                 .addField(
                         "blocked_clients",
                         sessions.all().stream().filter(Session::isWaiting).count())
@@ -59,11 +62,14 @@ public final class ClientsSection implements InfoSection {
                         sessions.all().stream()
                                 .filter(session -> session.subscriptions().tracking() != null)
                                 .count())
-                .addField("pubsub_clients", subscribers)
-                .addField("watching_clients", watching)
-                .addField("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
+                .addField("pubsub_clients", subscriberCount)
+                .addField("watching_clients", watchingClientCount)
+                .addField(
+                        "clients_in_timeout_table", blockedClients == null ? 0 : blockedClients.waitCountWithTimeout())
                 .addField("total_watched_keys", watches == null ? 0 : watches.watchedKeyCount())
-                .addField("total_blocking_keys", waits == null ? 0 : waits.awaitedKeyCount())
-                .addField("total_blocking_keys_on_nokey", waits == null ? 0 : waits.failOnDeletionKeyCount());
+                .addField("total_blocking_keys", blockedClients == null ? 0 : blockedClients.awaitedKeyCount())
+                .addField(
+                        "total_blocking_keys_on_nokey",
+                        blockedClients == null ? 0 : blockedClients.failOnDeletionKeyCount());
     }
 }

@@ -17,8 +17,10 @@ final class ClosedConnections {
 
     /// Called on the event loop, while it is not in the middle of a command.
     void releaseAll() {
-        for (var next = connectionsToRelease.poll(); next != null; next = connectionsToRelease.poll()) {
-            next.releaseAfterClose();
+        for (var connection = connectionsToRelease.poll();
+                connection != null;
+                connection = connectionsToRelease.poll()) {
+            connection.releaseAfterClose();
         }
     }
 }

@@ -30,13 +30,13 @@ import java.util.function.Supplier;
 /// The COMMAND commands, from which clients and tools learn the arity, keys and documentation of commands.
 public final class CommandCommands implements Family {
     /// The cost of describing a command with many subcommands, in steps of [Call#expectWork(long)].
-    private static final int COST_PER_DESCRIBED_COMMAND = 150;
+    private static final int WORK_PER_DESCRIBED_COMMAND = 150;
 
-    private final Supplier<CommandTable> table;
+    private final Supplier<CommandTable> commandTable;
 
-    /// @param table supplies the table of all commands
-    public CommandCommands(Supplier<CommandTable> table) {
-        this.table = table;
+    /// @param commandTable supplies the table of all commands
+    public CommandCommands(Supplier<CommandTable> commandTable) {
+        this.commandTable = commandTable;
     }
 
     @Override
@@ -58,8 +58,8 @@ public final class CommandCommands implements Family {
     }
 
     private void replyWithAllCommands(Call call) {
-        var commands = table.get().topLevelCommands();
-        call.expectWork((long) COST_PER_DESCRIBED_COMMAND * commands.size());
+        var commands = commandTable.get().topLevelCommands();
+        call.expectWork((long) WORK_PER_DESCRIBED_COMMAND * commands.size());
         call.reply().array(commands.size());
         commands.forEach(each -> CommandInfo.write(each, call.reply()));
     }
@@ -77,14 +77,14 @@ public final class CommandCommands implements Family {
             replyWithAllCommands(call);
             return;
         }
-        call.expectWork((long) COST_PER_DESCRIBED_COMMAND * (call.count() - 2));
+        call.expectWork((long) WORK_PER_DESCRIBED_COMMAND * (call.count() - 2));
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            var found = table.get().find(call.at(i).toString());
-            if (found == null) {
+            var namedCommand = commandTable.get().find(call.at(i).toString());
+            if (namedCommand == null) {
                 call.reply().nil();
             } else {
-                CommandInfo.write(found, call.reply());
+                CommandInfo.write(namedCommand, call.reply());
             }
         }
     }
@@ -97,7 +97,7 @@ public final class CommandCommands implements Family {
 
     /// Replies with the number of commands, subcommands not counted.
     void commandCount(Call call) {
-        call.reply().integer(table.get().topLevelCommands().size());
+        call.reply().integer(commandTable.get().topLevelCommands().size());
     }
 
     final Command commandDocs = runs("command|docs [command-name ...]", LOADING, STALE)
@@ -110,19 +110,20 @@ public final class CommandCommands implements Family {
     /// Replies with a map from command name to documentation. Unknown names are skipped. If no names are given, the map
     /// has all commands.
     void commandDocs(Call call) {
-        List<Command> asked = table.get().topLevelCommands();
-        call.expectWork((long) COST_PER_DESCRIBED_COMMAND * (call.count() > 2 ? call.count() - 2 : asked.size()));
+        List<Command> requestedCommands = commandTable.get().topLevelCommands();
+        call.expectWork(
+                (long) WORK_PER_DESCRIBED_COMMAND * (call.count() > 2 ? call.count() - 2 : requestedCommands.size()));
         if (call.count() > 2) {
-            asked = new ArrayList<>();
+            requestedCommands = new ArrayList<>();
             for (int i = 2; i < call.count(); i++) {
-                var found = table.get().find(call.at(i).toString());
-                if (found != null) {
-                    asked.add(found);
+                var namedCommand = commandTable.get().find(call.at(i).toString());
+                if (namedCommand != null) {
+                    requestedCommands.add(namedCommand);
                 }
             }
         }
-        call.reply().map(asked.size());
-        asked.forEach(each -> CommandDocs.write(each, call.reply()));
+        call.reply().map(requestedCommands.size());
+        requestedCommands.forEach(each -> CommandDocs.write(each, call.reply()));
     }
 
     final Command commandList = runs(
@@ -136,30 +137,31 @@ public final class CommandCommands implements Family {
     /// Replies with an array of full names, subcommands included.
     void commandList(Call call) {
         Predicate<Command> filter = call.count() == 2 ? each -> true : parseFilter(call);
-        var names = table.get().allCommands().stream()
-                .filter(each -> table.get().find(each.name) != null) // not those that rename-command has disabled
+        var commandNames = commandTable.get().allCommands().stream()
+                .filter(each ->
+                        commandTable.get().find(each.name) != null) // not those that rename-command has disabled
                 .filter(filter)
                 .map(each -> each.name)
                 .toList();
-        call.reply().array(names.size());
-        names.forEach(call.reply()::bulk);
+        call.reply().array(commandNames.size());
+        commandNames.forEach(call.reply()::bulk);
     }
 
     private static Predicate<Command> parseFilter(Call call) {
         if (call.count() != 5 || !call.at(2).is("FILTERBY")) {
             throw SYNTAX;
         }
-        var value = call.at(4);
+        var filterValue = call.at(4);
         if (call.at(3).is("MODULE")) {
             return each -> false;
         }
         if (call.at(3).is("ACLCAT")) {
-            var wanted = Ascii.toLowerCase(value.toString());
+            var categoryName = Ascii.toLowerCase(filterValue.toString());
             return each -> each.categories().stream()
-                    .anyMatch(category -> category.protocolName().equals(wanted));
+                    .anyMatch(category -> category.protocolName().equals(categoryName));
         }
         if (call.at(3).is("PATTERN")) {
-            var pattern = new NamePattern(call, value, true);
+            var pattern = new NamePattern(call, filterValue, true);
             return each -> pattern.matches(call.scratch(each.name));
         }
         throw SYNTAX;
@@ -173,16 +175,16 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array of keys.
     void commandGetkeys(Call call) {
-        var inner = inspectedCommand(call);
-        var keys = findKeyPositions(inner);
-        call.reply().array(keys.count());
-        for (int i = 0; i < keys.count(); i++) {
-            call.reply().bulk(inner.at(keys.positionOf(i)));
+        var inspectedArguments = redactAndGetInspectedCall(call);
+        var keyPositions = findKeyPositions(inspectedArguments);
+        call.reply().array(keyPositions.count());
+        for (int i = 0; i < keyPositions.count(); i++) {
+            call.reply().bulk(inspectedArguments.at(keyPositions.positionOf(i)));
         }
     }
 
     /// The command whose keys are wanted. Its arguments may be passwords, so MONITOR and the logs do not show them.
-    private static Arguments inspectedCommand(Call call) {
+    private static Arguments redactAndGetInspectedCall(Call call) {
         call.markSecretFrom(3);
         return call.from(2);
     }
@@ -195,38 +197,38 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array with a pair for each key: the key and its access flags.
     void commandGetkeysandflags(Call call) {
-        var inner = inspectedCommand(call);
-        var keys = findKeyPositions(inner);
+        var inspectedArguments = redactAndGetInspectedCall(call);
+        var keyPositions = findKeyPositions(inspectedArguments);
         var reply = call.reply();
-        reply.array(keys.count());
-        for (int i = 0; i < keys.count(); i++) {
-            var words = keys.accessOf(i).flagNames();
+        reply.array(keyPositions.count());
+        for (int i = 0; i < keyPositions.count(); i++) {
+            var accessFlagNames = keyPositions.accessOf(i).flagNames();
             reply.array(2);
-            reply.bulk(inner.at(keys.positionOf(i)));
-            reply.set(words.size());
-            words.forEach(reply::simple);
+            reply.bulk(inspectedArguments.at(keyPositions.positionOf(i)));
+            reply.set(accessFlagNames.size());
+            accessFlagNames.forEach(reply::simple);
         }
     }
 
-    private KeyPositions findKeyPositions(Arguments inner) {
-        var asked = table.get().find(inner.at(0));
-        if (asked != null && asked.hasSubcommands() && inner.count() > 1) {
-            asked = asked.subcommand(inner.at(1));
+    private KeyPositions findKeyPositions(Arguments inspectedArguments) {
+        var namedCommand = commandTable.get().find(inspectedArguments.at(0));
+        if (namedCommand != null && namedCommand.hasSubcommands() && inspectedArguments.count() > 1) {
+            namedCommand = namedCommand.subcommand(inspectedArguments.at(1));
         }
-        if (asked == null) {
+        if (namedCommand == null) {
             throw INVALID_COMMAND;
         }
-        if (!asked.hasKeys()) {
+        if (!namedCommand.hasKeys()) {
             throw NO_KEY_ARGUMENTS;
         }
-        if (!asked.acceptsArgumentCount(inner.count())) {
+        if (!namedCommand.acceptsArgumentCount(inspectedArguments.count())) {
             throw INVALID_COMMAND_ARITY;
         }
-        var keys = new KeyPositions();
-        if (!asked.findKeys(inner, keys)) {
+        var keyPositions = new KeyPositions();
+        if (!namedCommand.findKeys(inspectedArguments, keyPositions)) {
             throw INVALID_COMMAND_ARGUMENTS;
         }
-        return keys;
+        return keyPositions;
     }
 
     final Command commandHelp = runs("command|help", LOADING, STALE)

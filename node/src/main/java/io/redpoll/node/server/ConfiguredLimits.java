@@ -18,10 +18,10 @@ public final class ConfiguredLimits implements ServerLimits {
     private static final Logger LOG = Logger.getLogger(ConfiguredLimits.class.getName());
 
     /// File descriptors that clients cannot take: for libraries, data files, and connections between nodes.
-    private static final int DESCRIPTORS_RESERVED = 400;
+    private static final int NON_CLIENT_DESCRIPTOR_COUNT = 400;
 
     private final int clientsMaxByDescriptors =
-            Math.clamp(FileDescriptors.OPEN_FILES_MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
+            Math.clamp(FileDescriptors.OPEN_FILES_MAX - NON_CLIENT_DESCRIPTOR_COUNT, 1, Integer.MAX_VALUE);
     private volatile ServerConfig serverConfig;
 
     private final KeyspaceConfig keyspaceConfig;
@@ -47,8 +47,8 @@ public final class ConfiguredLimits implements ServerLimits {
         logIfHeapLimitsClients(serverConfig);
     }
 
-    private static void logIfHeapLimitsClients(ServerConfig wanted) {
-        if (wanted.clientsMax() > ClientBudget.CONNECTIONS_MAX) {
+    private static void logIfHeapLimitsClients(ServerConfig newConfig) {
+        if (newConfig.clientsMax() > ClientBudget.CONNECTIONS_MAX) {
             LOG.log(
                     Level.INFO,
                     "The heap has room for {0} clients, fewer than maxclients. For more, raise the memory limit or -Xmx",
@@ -56,17 +56,17 @@ public final class ConfiguredLimits implements ServerLimits {
         }
     }
 
-    private void applyConfig(ServerConfig changed) throws ConfigException {
-        if (changed.clientsMax() > clientsMaxByDescriptors) {
+    private void applyConfig(ServerConfig newConfig) throws ConfigException {
+        if (newConfig.clientsMax() > clientsMaxByDescriptors) {
             throw new ConfigException(
                     "maxclients",
                     "The operating system is not able to handle the specified number of clients, try with "
                             + clientsMaxByDescriptors);
         }
-        if (changed.clientsMax() != serverConfig.clientsMax()) {
-            logIfHeapLimitsClients(changed);
+        if (newConfig.clientsMax() != serverConfig.clientsMax()) {
+            logIfHeapLimitsClients(newConfig);
         }
-        serverConfig = changed;
+        serverConfig = newConfig;
     }
 
     @Override
@@ -107,12 +107,12 @@ public final class ConfiguredLimits implements ServerLimits {
     }
 
     @Override
-    public long clientMemoryMax() {
+    public long maxmemoryClientsBytes() {
         return serverConfig.clientMemoryLimit().bytesMax(keyspaceConfig.maxmemoryBytes());
     }
 
     @Override
-    public long clientBuffersMax() {
+    public long clientBufferBytesMax() {
         return ClientBudget.Limits.bufferLimitForDataSize(keyspaceConfig.maxmemoryBytes());
     }
 
@@ -122,8 +122,8 @@ public final class ConfiguredLimits implements ServerLimits {
     }
 
     @Override
-    public @Nullable User findCertificateUser(String name) {
-        var user = users.find(Users.toLatin1(name));
+    public @Nullable User findCertificateUser(String userName) {
+        var user = users.find(Users.toLatin1(userName));
         return user != null && user.isEnabled() ? user : null;
     }
 

@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Commands about the connection itself: PING, AUTH, HELLO and so on. Every process with a RESP port has them.
 public final class ConnectionCommands implements Family {
-    private static final Slice DEFAULT_USER = Slice.of(Users.DEFAULT_USER_NAME);
+    private static final Slice DEFAULT_USER_NAME = Slice.of(Users.DEFAULT_USER_NAME);
 
     private final Users users;
-    private final Consumer<Session> onReset;
+    private final Consumer<Session> onSessionReset;
     private final HelloInfo helloInfo;
 
-    /// @param onReset resets further state of the session for RESET
-    public ConnectionCommands(Users users, Consumer<Session> onReset, HelloInfo helloInfo) {
+    /// @param onSessionReset resets further state of the session for RESET
+    public ConnectionCommands(Users users, Consumer<Session> onSessionReset, HelloInfo helloInfo) {
         this.users = users;
-        this.onReset = onReset;
+        this.onSessionReset = onSessionReset;
         this.helloInfo = helloInfo;
     }
 
@@ -101,7 +101,7 @@ public final class ConnectionCommands implements Family {
     /// Replies with RESET, in RESP2.
     void reset(Call call) {
         call.control().discardTransaction(call.session());
-        onReset.accept(call.session());
+        onSessionReset.accept(call.session());
         call.session().reset(users.defaultUser());
         call.reply().simple("RESET");
     }
@@ -121,12 +121,12 @@ public final class ConnectionCommands implements Family {
         if (call.count() == 2 && users.defaultUser().needsNoPassword()) {
             throw NO_PASSWORD_SET;
         }
-        authenticate(call.session(), call.count() == 3 ? call.at(1) : DEFAULT_USER, call.at(call.count() - 1));
+        authenticate(call.session(), call.count() == 3 ? call.at(1) : DEFAULT_USER_NAME, call.at(call.count() - 1));
         call.reply().ok();
     }
 
-    private void authenticate(Session session, Slice user, Slice password) {
-        if (!users.tryLogin(session, user, password)) {
+    private void authenticate(Session session, Slice userName, Slice password) {
+        if (!users.tryLogin(session, userName, password)) {
             throw WRONG_PASSWORD;
         }
     }
@@ -146,35 +146,35 @@ public final class ConnectionCommands implements Family {
     /// Replies with a map about the server, in the requested protocol.
     void hello(Call call) {
         var session = call.session();
-        int protocol = call.count() > 1
+        int respVersion = call.count() > 1
                 ? parseProtocolVersion(call.at(1))
                 : call.reply().protocol();
-        Slice name = null;
-        int userAt = 0;
+        Slice clientName = null;
+        int userNameIndex = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
             if (options.is("AUTH") && options.hasArgumentsLeft(2)) {
-                userAt = options.argumentIndex() + 1;
-                call.markSecret(userAt);
-                call.markSecret(userAt + 1);
+                userNameIndex = options.argumentIndex() + 1;
+                call.markSecret(userNameIndex);
+                call.markSecret(userNameIndex + 1);
                 options.value();
                 options.value();
             } else if (options.is("SETNAME") && options.hasArgumentsLeft(1)) {
-                name = ClientNames.requireValid(options.value());
+                clientName = ClientNames.requireValid(options.value());
             } else {
                 throw CommandException.error("Syntax error in HELLO option '" + options.currentArgument() + "'");
             }
         }
-        if (userAt > 0) {
-            authenticate(session, call.at(userAt), call.at(userAt + 1));
+        if (userNameIndex > 0) {
+            authenticate(session, call.at(userNameIndex), call.at(userNameIndex + 1));
         }
         if (!session.isAuthenticated()) {
             throw CommandException.HELLO_WITHOUT_AUTH;
         }
-        if (name != null) {
-            session.setName(name);
+        if (clientName != null) {
+            session.setName(clientName);
         }
-        call.reply().setProtocol(protocol);
+        call.reply().setProtocol(respVersion);
         replyHelloInfo(call, helloInfo.role());
     }
 
@@ -190,8 +190,8 @@ public final class ConnectionCommands implements Family {
 
     private void replyHelloInfo(Call call, @Nullable String role) {
         var reply = call.reply();
-        var zone = helloInfo.availabilityZone();
-        reply.map(6 + (role == null ? 0 : 1) + (zone.isEmpty() ? 0 : 1));
+        var availabilityZone = helloInfo.availabilityZone();
+        reply.map(6 + (role == null ? 0 : 1) + (availabilityZone.isEmpty() ? 0 : 1));
         reply.bulk("server");
         reply.bulk(helloInfo.dialect().serverName());
         reply.bulk("version");
@@ -201,16 +201,16 @@ public final class ConnectionCommands implements Family {
         reply.bulk("id");
         reply.integer(call.session().id());
         reply.bulk("mode");
-        reply.bulk(helloInfo.mode());
+        reply.bulk(helloInfo.serverMode());
         if (role != null) {
             reply.bulk("role");
             reply.bulk(role);
         }
         reply.bulk("modules");
         reply.array(0);
-        if (!zone.isEmpty()) {
+        if (!availabilityZone.isEmpty()) {
             reply.bulk("availability_zone");
-            reply.bulk(zone);
+            reply.bulk(availabilityZone);
         }
     }
 }

@@ -15,15 +15,16 @@ public final class CpuSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
-        ProcessorTime spent;
+    public void writeFields(InfoLines infoLines) {
+        ProcessorTime cpuTime;
         try {
-            spent = ProcessorTime.readCurrent();
+            cpuTime = ProcessorTime.readCurrent();
         } catch (IOException e) {
             return;
         }
-        to.addField("used_cpu_sys", spent.systemMs() / MS_PER_SECOND, 6)
-                .addField("used_cpu_user", spent.userMs() / MS_PER_SECOND, 6)
+        infoLines
+                .addField("used_cpu_sys", cpuTime.systemMs() / MS_PER_SECOND, 6)
+                .addField("used_cpu_user", cpuTime.userMs() / MS_PER_SECOND, 6)
                 .addField("used_cpu_sys_children", 0, 6)
                 .addField("used_cpu_user_children", 0, 6)
                 .addField("used_cpu_sys_main_thread", 0, 6)

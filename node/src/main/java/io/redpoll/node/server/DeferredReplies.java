@@ -16,14 +16,14 @@ final class DeferredReplies {
     private static final int REUSED_BUFFER_BYTES_MAX = 16 * 1024;
 
     /// The limit for the long replies of one turn. Further ones are sent at once.
-    private static final int LARGE_REPLIES_BYTES_MAX = 1 << 20;
+    private static final int DEFERRED_LARGE_REPLY_BYTES_MAX = 1 << 20;
 
     private static final ThreadLocal<DeferredReplies> PER_EVENT_LOOP = ThreadLocal.withInitial(DeferredReplies::new);
 
-    private final List<ClientConnection> waitingConnections = new ArrayList<>();
-    private final List<ReusedBuffer> buffers = new ArrayList<>();
+    private final List<ClientConnection> connectionsToFlush = new ArrayList<>();
+    private final List<ReusedBuffer> reusedReplyBuffers = new ArrayList<>();
     private final Runnable sendAllTask = this::sendAll;
-    private int largeRepliesBytes;
+    private int reservedLargeReplyBytes;
 
     private DeferredReplies() {}
 
@@ -32,35 +32,35 @@ final class DeferredReplies {
     }
 
     /// Returns an empty buffer for replies, which the caller must release.
-    ByteBuf lendBuffer(ByteBufAllocator allocator) {
-        int index = Math.min(waitingConnections.size(), REUSED_BUFFERS_MAX - 1);
-        while (buffers.size() <= index) {
-            buffers.add(new ReusedBuffer(RespWriter.INITIAL_BYTES, REUSED_BUFFER_BYTES_MAX));
+    ByteBuf lendReplyBuffer(ByteBufAllocator allocator) {
+        int bufferIndex = Math.min(connectionsToFlush.size(), REUSED_BUFFERS_MAX - 1);
+        while (reusedReplyBuffers.size() <= bufferIndex) {
+            reusedReplyBuffers.add(new ReusedBuffer(RespWriter.INITIAL_BYTES, REUSED_BUFFER_BYTES_MAX));
         }
-        return buffers.get(index).lend(allocator);
+        return reusedReplyBuffers.get(bufferIndex).lendEmptyBuffer(allocator);
     }
 
     /// Returns false if a buffer with long replies must not wait, because too many are waiting already.
-    boolean tryReserveLargeReply(int capacity) {
-        if (capacity > LARGE_REPLIES_BYTES_MAX - largeRepliesBytes) {
+    boolean tryReserveLargeReply(int capacityBytes) {
+        if (capacityBytes > DEFERRED_LARGE_REPLY_BYTES_MAX - reservedLargeReplyBytes) {
             return false;
         }
-        largeRepliesBytes += capacity;
+        reservedLargeReplyBytes += capacityBytes;
         return true;
     }
 
-    void add(ClientConnection connection, SingleThreadEventLoop loop) {
-        if (waitingConnections.isEmpty()) {
+    void scheduleFlush(ClientConnection connection, SingleThreadEventLoop loop) {
+        if (connectionsToFlush.isEmpty()) {
             loop.executeAfterEventLoopIteration(sendAllTask);
         }
-        waitingConnections.add(connection);
+        connectionsToFlush.add(connection);
     }
 
     private void sendAll() {
-        for (int i = 0; i < waitingConnections.size(); i++) {
-            waitingConnections.get(i).flushDeferredReplies();
+        for (int i = 0; i < connectionsToFlush.size(); i++) {
+            connectionsToFlush.get(i).flushDeferredReplies();
         }
-        waitingConnections.clear();
-        largeRepliesBytes = 0;
+        connectionsToFlush.clear();
+        reservedLargeReplyBytes = 0;
     }
 }

@@ -18,7 +18,8 @@ public final class ErrorsSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
-        counters.errorCountsByCode().forEach((code, count) -> to.addField("errorstat_" + code, "count=" + count));
+    public void writeFields(InfoLines infoLines) {
+        counters.errorCountsByCode()
+                .forEach((code, count) -> infoLines.addField("errorstat_" + code, "count=" + count));
     }
 }

@@ -31,13 +31,14 @@ final class FailedHandshakes {
 
     private final RefusalLog refusalLog = new RefusalLog();
 
-    void log(InetAddress address, Throwable failure) {
+    void log(InetAddress clientAddress, Throwable failure) {
         var cause = rootCause(failure);
         if (cause instanceof ClosedChannelException) {
             // load balancers do that as a health check
-            LOG.log(Level.FINE, "{0} disconnected during the TLS handshake", address);
+            LOG.log(Level.FINE, "{0} disconnected during the TLS handshake", clientAddress);
         } else {
-            refusalLog.recordRefusal(address.getHostAddress(), "the TLS handshake failed: " + reason(cause));
+            refusalLog.recordRefusal(
+                    clientAddress.getHostAddress(), "the TLS handshake failed: " + describeFailure(cause));
         }
     }
 
@@ -49,11 +50,11 @@ final class FailedHandshakes {
         return cause;
     }
 
-    private static String reason(Throwable cause) {
+    private static String describeFailure(Throwable cause) {
         var message = String.valueOf(cause.getMessage());
-        for (var meaning : REASONS_BY_TLS_ERROR.entrySet()) {
-            if (message.contains(meaning.getKey())) {
-                return meaning.getValue();
+        for (var knownReason : REASONS_BY_TLS_ERROR.entrySet()) {
+            if (message.contains(knownReason.getKey())) {
+                return knownReason.getValue();
             }
         }
         return cause instanceof CertificateException || cause instanceof java.security.SignatureException

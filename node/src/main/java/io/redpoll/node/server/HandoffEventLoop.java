@@ -30,7 +30,7 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
             Thread.ofPlatform().name("loop-standby").daemon().factory());
 
     private final Semaphore loopReturnedSignal = new Semaphore(0);
-    private volatile boolean isHandedOff;
+    private volatile boolean isHandedOffToStandby;
     private volatile @Nullable Thread standbyThread;
 
     /// Used by the standby thread only.
@@ -40,9 +40,9 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
         super(parent, executor, transport);
     }
 
-    /// @param count the number of event loops; 0 for two per processor
-    static EventLoopGroup newGroup(int count, ThreadFactory threads, IoHandlerFactory transport) {
-        return new MultiThreadIoEventLoopGroup(count, threads, transport) {
+    /// @param loopCount the number of event loops; 0 for two per processor
+    static EventLoopGroup newGroup(int loopCount, ThreadFactory threadFactory, IoHandlerFactory transport) {
+        return new MultiThreadIoEventLoopGroup(loopCount, threadFactory, transport) {
             @Override
             protected IoEventLoop newChild(Executor executor, IoHandlerFactory factory, Object... unused) {
                 var loop = new HandoffEventLoop(this, executor, factory);
@@ -54,21 +54,21 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
 
     @Override
     public boolean inEventLoop(Thread thread) {
-        return isHandedOff ? thread.equals(standbyThread) : super.inEventLoop(thread);
+        return isHandedOffToStandby ? thread.equals(standbyThread) : super.inEventLoop(thread);
     }
 
-    boolean mayHandOff() {
-        return !isHandedOff && !isShuttingDown();
+    boolean mayHandOffToStandby() {
+        return !isHandedOffToStandby && !isShuttingDown();
     }
 
     /// Lets the standby thread run the loop. The calling task must call [#takeBackFromStandby()] before it ends.
     void handOffToStandby() {
-        assert inEventLoop() && !isHandedOff;
-        isHandedOff = true;
-        standbyExecutor.execute(this::runOnStandby);
+        assert inEventLoop() && !isHandedOffToStandby;
+        isHandedOffToStandby = true;
+        standbyExecutor.execute(this::runLoopOnStandbyThread);
     }
 
-    private void runOnStandby() {
+    private void runLoopOnStandbyThread() {
         standbyThread = Thread.currentThread();
         isReturnRequested = false;
         try {
@@ -85,6 +85,6 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
     void takeBackFromStandby() {
         execute(() -> isReturnRequested = true);
         loopReturnedSignal.acquireUninterruptibly();
-        isHandedOff = false;
+        isHandedOffToStandby = false;
     }
 }

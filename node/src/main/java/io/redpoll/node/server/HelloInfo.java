@@ -11,7 +11,7 @@ public interface HelloInfo {
     }
 
     /// `standalone`, `cluster` or `sentinel`.
-    String mode();
+    String serverMode();
 
     /// `master` or `replica`; null for a process without a role, such as a sentinel.
     @Nullable

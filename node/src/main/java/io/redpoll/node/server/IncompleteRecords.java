@@ -10,36 +10,36 @@ import java.util.function.Consumer;
 /// sees. Sits before the handler for TLS; one object for each connection.
 final class IncompleteRecords extends ChannelInboundHandlerAdapter {
     /// The last two bytes of a record's header are the length of the rest (RFC 8446, section 5.1).
-    private static final int HEADER_BYTES = 5;
+    private static final int TLS_RECORD_HEADER_BYTES = 5;
 
-    private final Consumer<Channel> onIncompleteRecord;
+    private final Consumer<Channel> onIncompleteTlsRecord;
     private int headerBytesRead;
-    private int recordLength;
-    private int missingBytes;
+    private int tlsRecordLength;
+    private int bytesMissingFromRecord;
 
-    /// @param onIncompleteRecord called on the event loop, after the complete records of the read were handled
-    IncompleteRecords(Consumer<Channel> onIncompleteRecord) {
-        this.onIncompleteRecord = onIncompleteRecord;
+    /// @param onIncompleteTlsRecord called on the event loop, after the complete records of the read were handled
+    IncompleteRecords(Consumer<Channel> onIncompleteTlsRecord) {
+        this.onIncompleteTlsRecord = onIncompleteTlsRecord;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object received) {
         scanRecordHeaders((ByteBuf) received);
         context.fireChannelRead(received);
-        if (missingBytes > 0 && context.channel().isOpen()) {
-            onIncompleteRecord.accept(context.channel());
+        if (bytesMissingFromRecord > 0 && context.channel().isOpen()) {
+            onIncompleteTlsRecord.accept(context.channel());
         }
     }
 
     private void scanRecordHeaders(ByteBuf received) {
-        int at = received.readerIndex() + missingBytes;
-        while (at < received.writerIndex()) {
-            recordLength = ((recordLength << Byte.SIZE) | received.getUnsignedByte(at++)) & 0xffff;
-            if (++headerBytesRead == HEADER_BYTES) {
+        int readIndex = received.readerIndex() + bytesMissingFromRecord;
+        while (readIndex < received.writerIndex()) {
+            tlsRecordLength = ((tlsRecordLength << Byte.SIZE) | received.getUnsignedByte(readIndex++)) & 0xffff;
+            if (++headerBytesRead == TLS_RECORD_HEADER_BYTES) {
                 headerBytesRead = 0;
-                at += recordLength;
+                readIndex += tlsRecordLength;
             }
         }
-        missingBytes = at - received.writerIndex();
+        bytesMissingFromRecord = readIndex - received.writerIndex();
     }
 }

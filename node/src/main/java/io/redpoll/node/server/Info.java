@@ -23,38 +23,40 @@ public final class Info {
     }
 
     /// Replies with the text of the sections that a call of INFO names.
-    public void reply(Call call) {
+    public void replyWithRequestedSections(Call call) {
         call.requireArgumentsFitHeap(1);
-        var names = new HashSet<String>();
+        var sectionNames = new HashSet<String>();
         for (int i = 1; i < call.count(); i++) {
-            names.add(call.at(i).toString());
+            sectionNames.add(call.at(i).toString());
         }
         TextReply.send(
-                call, text -> write(names, line -> text.rawBytes((line + "\r\n").getBytes(StandardCharsets.UTF_8))));
+                call,
+                text -> writeSections(
+                        sectionNames, line -> text.rawBytes((line + "\r\n").getBytes(StandardCharsets.UTF_8))));
     }
 
     /// The lines of `INFO everything`.
     public Stream<String> linesOfAllSections() {
         var lines = Stream.<String>builder();
-        write(Set.of("everything"), lines);
+        writeSections(Set.of("everything"), lines);
         return lines.build();
     }
 
     /// Writes the sections with these names, which are not case-sensitive. Unknown names are ignored.
     ///
-    /// @param names section titles, `default`, `all` or `everything`; no name means `default`
-    private void write(Set<String> names, Consumer<String> output) {
-        var wanted = new TreeSet<String>();
-        for (var name : names) {
-            wanted.add(Ascii.toLowerCase(name));
+    /// @param sectionNames section titles, `default`, `all` or `everything`; no name means `default`
+    private void writeSections(Set<String> sectionNames, Consumer<String> lineConsumer) {
+        var lowerCaseNames = new TreeSet<String>();
+        for (var name : sectionNames) {
+            lowerCaseNames.add(Ascii.toLowerCase(name));
         }
-        boolean all = wanted.contains("all") || wanted.contains("everything");
-        boolean defaults = names.isEmpty() || wanted.contains("default");
-        var lines = new InfoLines(output);
+        boolean showsAllSections = lowerCaseNames.contains("all") || lowerCaseNames.contains("everything");
+        boolean showsDefaultSections = sectionNames.isEmpty() || lowerCaseNames.contains("default");
+        var lines = new InfoLines(lineConsumer);
         for (var section : sections) {
-            if (all
-                    || (defaults && section.isShownByDefault())
-                    || wanted.contains(Ascii.toLowerCase(section.title()))) {
+            if (showsAllSections
+                    || (showsDefaultSections && section.isShownByDefault())
+                    || lowerCaseNames.contains(Ascii.toLowerCase(section.title()))) {
                 section.writeFields(lines.beginSection(section.title()));
             }
         }

@@ -18,15 +18,15 @@ public final class KeyspaceSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
+    public void writeFields(InfoLines infoLines) {
         for (int db = 0; db < keyspace.databaseCount(); db++) {
-            long keys = keyspace.keyCount(db);
-            if (keys > 0) {
+            long keyCount = keyspace.keyCount(db);
+            if (keyCount > 0) {
                 long hashesWithFieldExpiry = keyspace.hashesWithExpiringFields(db);
                 // Old monitoring tools do not understand the last field, which Redis has since 7.4.
-                to.addField(
+                infoLines.addField(
                         "db" + db,
-                        "keys=" + keys + ",expires=" + keyspace.volatileKeyCount(db) + ",avg_ttl=0"
+                        "keys=" + keyCount + ",expires=" + keyspace.volatileKeyCount(db) + ",avg_ttl=0"
                                 + (hashesWithFieldExpiry > 0 ? ",subexpiry=" + hashesWithFieldExpiry : ""));
             }
         }

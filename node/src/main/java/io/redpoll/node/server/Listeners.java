@@ -50,7 +50,7 @@ final class Listeners implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Listeners.class.getName());
 
     /// Redis's names for all addresses of IPv4 and of IPv6.
-    private static final Map<String, String> WILDCARDS = Map.of("*", "0.0.0.0", "::*", "::");
+    private static final Map<String, String> ADDRESS_BY_WILDCARD = Map.of("*", "0.0.0.0", "::*", "::");
 
     /// The numbers are Linux's IPPROTO_IPV6 and IPV6_V6ONLY.
     private static final ChannelOption<Integer> IPV6_V6ONLY = new IntegerUnixChannelOption("IPV6_V6ONLY", 41, 26);
@@ -62,7 +62,7 @@ final class Listeners implements AutoCloseable {
     private static final int UNIX_PATH_BYTES_MAX = 107;
 
     /// As in Redis. Each address takes a file descriptor.
-    private static final int ADDRESSES_MAX = 16;
+    private static final int BIND_ADDRESSES_MAX = 16;
 
     private static final List<PosixFilePermission> PERMISSIONS_BY_MODE_BIT = List.of(
             PosixFilePermission.OTHERS_EXECUTE,
@@ -79,30 +79,30 @@ final class Listeners implements AutoCloseable {
     /// @param port 0 for none
     record Binding(List<String> addresses, int port) {}
 
-    private final EventLoopGroup acceptor;
-    private final EventLoopGroup loops;
+    private final EventLoopGroup acceptorLoops;
+    private final EventLoopGroup clientLoops;
     private final AcceptedSockets acceptedSockets;
-    private final String portDirective;
+    private final String portDirectiveName;
     private final Consumer<Channel> onAccept;
     private List<Channel> serverChannels = new ArrayList<>();
     private Binding binding = new Binding(List.of(), 0);
     private String unixSocketPath = "";
     private boolean isBindRetryScheduled;
 
-    /// @param acceptor the event loop that accepts connections
-    /// @param loops the event loops that serve the accepted connections
-    /// @param portDirective the name of the directive that sets the port
+    /// @param acceptorLoops the event loop that accepts connections
+    /// @param clientLoops the event loops that serve the accepted connections
+    /// @param portDirectiveName the name of the directive that sets the port
     /// @param onAccept called for each new connection, on its event loop
     Listeners(
-            EventLoopGroup acceptor,
-            EventLoopGroup loops,
+            EventLoopGroup acceptorLoops,
+            EventLoopGroup clientLoops,
             AcceptedSockets acceptedSockets,
-            String portDirective,
+            String portDirectiveName,
             Consumer<Channel> onAccept) {
-        this.acceptor = acceptor;
-        this.loops = loops;
+        this.acceptorLoops = acceptorLoops;
+        this.clientLoops = clientLoops;
         this.acceptedSockets = acceptedSockets;
-        this.portDirective = portDirective;
+        this.portDirectiveName = portDirectiveName;
         this.onAccept = onAccept;
     }
 
@@ -116,11 +116,11 @@ final class Listeners implements AutoCloseable {
 
     /// Begins to accept clients at a Unix socket.
     ///
-    /// @param mode its permissions; 0 for the default
+    /// @param permissionBits its permissions; 0 for the default
     /// @throws IOException if the socket cannot be created
-    synchronized void listenUnix(String path, int mode, String group, int backlog) throws IOException {
+    synchronized void listenUnix(String path, int permissionBits, String ownerGroup, int backlog) throws IOException {
         unixSocketPath = path;
-        serverChannels.add(bindUnix(Path.of(path), mode, group, backlog));
+        serverChannels.add(bindUnix(Path.of(path), permissionBits, ownerGroup, backlog));
     }
 
     /// The configured addresses and port.
@@ -140,33 +140,33 @@ final class Listeners implements AutoCloseable {
             return;
         }
         if (newBinding.addresses().size()
-                > Math.max(ADDRESSES_MAX, binding.addresses().size())) {
+                > Math.max(BIND_ADDRESSES_MAX, binding.addresses().size())) {
             throw new ConfigException("bind", "Too many bind addresses specified.");
         }
-        var former = serverChannels.stream()
+        var formerTcpChannels = serverChannels.stream()
                 .filter(channel -> channel.localAddress() instanceof InetSocketAddress)
                 .toList();
-        boolean samePort = newBinding.port() == binding.port();
-        if (samePort) {
+        boolean isSamePort = newBinding.port() == binding.port();
+        if (isSamePort) {
             // The old sockets are closed first, because a specific address and the wildcard address cannot be bound to
             // the same port at the same time.
-            former.forEach(channel -> channel.close().awaitUninterruptibly());
-            serverChannels.removeAll(former);
+            formerTcpChannels.forEach(channel -> channel.close().awaitUninterruptibly());
+            serverChannels.removeAll(formerTcpChannels);
         }
         try {
-            var added = bindAll(newBinding, backlog);
-            former.forEach(channel -> channel.close().awaitUninterruptibly());
-            serverChannels.removeAll(former);
-            serverChannels.addAll(added);
+            var newChannels = bindAll(newBinding, backlog);
+            formerTcpChannels.forEach(channel -> channel.close().awaitUninterruptibly());
+            serverChannels.removeAll(formerTcpChannels);
+            serverChannels.addAll(newChannels);
             binding = newBinding;
         } catch (IOException e) {
-            if (samePort) {
+            if (isSamePort) {
                 restoreFormerBinding(backlog);
             }
             LOG.log(Level.WARNING, "Cannot listen on the new address or port, the old one stays: {0}", e.getMessage());
-            throw samePort
+            throw isSamePort
                     ? new ConfigException("bind", "Failed to bind to specified addresses.")
-                    : new ConfigException(portDirective, "Unable to listen on this port. Check server logs.");
+                    : new ConfigException(portDirectiveName, "Unable to listen on this port. Check server logs.");
         }
     }
 
@@ -189,10 +189,10 @@ final class Listeners implements AutoCloseable {
 
     /// Takes the port back from another process that has bound it during a [#rebind(Binding, int)].
     private synchronized void retryBind(int backlog) {
-        boolean isNeeded = isBindRetryScheduled && port() == 0;
+        boolean isRetryNeeded = isBindRetryScheduled && port() == 0;
         isBindRetryScheduled = false;
         try {
-            if (isNeeded) {
+            if (isRetryNeeded) {
                 serverChannels.addAll(bindAll(binding, backlog));
             }
         } catch (IOException stillInUse) {
@@ -201,38 +201,40 @@ final class Listeners implements AutoCloseable {
     }
 
     /// Binds all addresses, or none.
-    private List<Channel> bindAll(Binding target, int backlog) throws IOException {
-        if (target.port() == 0) {
+    private List<Channel> bindAll(Binding wantedBinding, int backlog) throws IOException {
+        if (wantedBinding.port() == 0) {
             return new ArrayList<>();
         }
         // As in Redis, IPv6 addresses are skipped on a system without IPv6. Without epoll, the socket for all IPv4
         // addresses serves IPv6 as well, so a second one would conflict.
         boolean skipsIpv6 = Epoll.isAvailable()
                 ? !Socket.isIPv6Preferred()
-                : target.addresses().contains("*") || target.addresses().contains("0.0.0.0");
+                : wantedBinding.addresses().contains("*")
+                        || wantedBinding.addresses().contains("0.0.0.0");
         // An optional address must not take the port from a required one.
-        var requiredFirst = target.addresses().stream()
+        var addressesRequiredFirst = wantedBinding.addresses().stream()
                 .sorted(Comparator.comparing(address -> address.startsWith("-")))
                 .toList();
-        var bound = new ArrayList<Channel>();
+        var boundChannels = new ArrayList<Channel>();
         try {
-            for (var address : requiredFirst) {
+            for (var address : addressesRequiredFirst) {
                 boolean isOptional = address.startsWith("-");
                 var host = isOptional ? address.substring(1) : address;
                 if (skipsIpv6 && host.contains(":")) {
                     continue;
                 }
                 try {
-                    bound.add(bindTcp(WILDCARDS.getOrDefault(host, host), target.port(), backlog));
+                    boundChannels.add(
+                            bindTcp(ADDRESS_BY_WILDCARD.getOrDefault(host, host), wantedBinding.port(), backlog));
                 } catch (IOException e) {
                     if (!isOptional) {
                         throw e;
                     }
                 }
             }
-            return bound;
+            return boundChannels;
         } catch (IOException e) {
-            bound.forEach(channel -> channel.close().awaitUninterruptibly());
+            boundChannels.forEach(channel -> channel.close().awaitUninterruptibly());
             throw e;
         }
     }
@@ -247,8 +249,9 @@ final class Listeners implements AutoCloseable {
         } else if (address.getAddress() instanceof Inet6Address) {
             bootstrap.channel(EpollServerSocketChannel.class).option(IPV6_V6ONLY, 1);
         } else {
-            ChannelFactory<ServerChannel> onlyIpv4 = () -> new EpollServerSocketChannel(SocketProtocolFamily.INET);
-            bootstrap.channelFactory(onlyIpv4);
+            ChannelFactory<ServerChannel> ipv4ChannelFactory =
+                    () -> new EpollServerSocketChannel(SocketProtocolFamily.INET);
+            bootstrap.channelFactory(ipv4ChannelFactory);
         }
         return bind(bootstrap, address, "TCP listening socket " + host + ":" + tcpPort);
     }
@@ -258,24 +261,25 @@ final class Listeners implements AutoCloseable {
         onAccept.accept(channel);
     }
 
-    private Channel bindUnix(Path path, int mode, String group, int backlog) throws IOException {
+    private Channel bindUnix(Path path, int permissionBits, String ownerGroup, int backlog) throws IOException {
         if (!Epoll.isAvailable()) {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        Consumer<Channel> serve = MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? onAccept : this::acceptUnixIfWithinBudget;
-        var bootstrap = newBootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
-        var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
+        Consumer<Channel> acceptHandler =
+                MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? onAccept : this::acceptUnixIfWithinBudget;
+        var bootstrap = newBootstrap(backlog, acceptHandler).channel(EpollServerDomainSocketChannel.class);
+        var serverChannel = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
                 : bindThroughSymlink(bootstrap, path);
-        disableDescriptorPassing(bound);
-        if (!group.isEmpty()) {
-            setFileGroup(path, group);
+        disableDescriptorPassing(serverChannel);
+        if (!ownerGroup.isEmpty()) {
+            setFileGroup(path, ownerGroup);
         }
-        if (mode != 0) {
-            Files.setPosixFilePermissions(path, permissionsOfMode(mode));
+        if (permissionBits != 0) {
+            Files.setPosixFilePermissions(path, permissionsOfMode(permissionBits));
         }
-        return bound;
+        return serverChannel;
     }
 
     /// An event loop would have to close the descriptors that a client sends, and that can block for as long as the
@@ -300,8 +304,8 @@ final class Listeners implements AutoCloseable {
     /// For a path that is too long for the system. Redis binds a short relative path in any `dir`, because it changes
     /// its working directory, which Java cannot do.
     private static Channel bindThroughSymlink(ServerBootstrap bootstrap, Path path) throws IOException {
-        var temporary = Files.createTempDirectory("redpoll");
-        var link = temporary.resolve("dir");
+        var temporaryDirectory = Files.createTempDirectory("redpoll");
+        var link = temporaryDirectory.resolve("dir");
         try {
             Files.createSymbolicLink(link, path.toAbsolutePath().getParent());
             var address =
@@ -309,16 +313,16 @@ final class Listeners implements AutoCloseable {
             return bind(bootstrap, address, "Unix socket " + path);
         } finally {
             Files.deleteIfExists(link);
-            Files.delete(temporary);
+            Files.delete(temporaryDirectory);
         }
     }
 
-    private static void setFileGroup(Path path, String name) throws IOException {
+    private static void setFileGroup(Path path, String groupName) throws IOException {
         try {
-            var group = path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(name);
+            var group = path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(groupName);
             Files.getFileAttributeView(path, PosixFileAttributeView.class).setGroup(group);
         } catch (UserPrincipalNotFoundException e) {
-            throw new IOException("unixsocketgroup: there is no group " + name, e);
+            throw new IOException("unixsocketgroup: there is no group " + groupName, e);
         }
     }
 
@@ -332,9 +336,9 @@ final class Listeners implements AutoCloseable {
         return permissions;
     }
 
-    private ServerBootstrap newBootstrap(int backlog, Consumer<Channel> serve) {
+    private ServerBootstrap newBootstrap(int backlog, Consumer<Channel> acceptHandler) {
         return new ServerBootstrap()
-                .group(acceptor, loops)
+                .group(acceptorLoops, clientLoops)
                 .option(ChannelOption.SO_BACKLOG, backlog)
                 .handler(acceptedSockets)
                 .childHandler(new ChannelInitializer<>() {
@@ -342,28 +346,28 @@ final class Listeners implements AutoCloseable {
                     protected void initChannel(Channel channel) {
                         acceptedSockets.onRegistered(channel);
                         channel.config().setRecvByteBufAllocator(new LoopReadBuffer());
-                        serve.accept(channel);
+                        acceptHandler.accept(channel);
                     }
                 });
     }
 
     private static Channel bind(ServerBootstrap bootstrap, SocketAddress address, String description)
             throws IOException {
-        var bound = bootstrap.bind(address).awaitUninterruptibly();
-        if (!bound.isSuccess()) {
+        var bindFuture = bootstrap.bind(address).awaitUninterruptibly();
+        if (!bindFuture.isSuccess()) {
             throw new IOException(
                     "Could not create server " + description + ": "
-                            + bound.cause().getMessage(),
-                    bound.cause());
+                            + bindFuture.cause().getMessage(),
+                    bindFuture.cause());
         }
-        return bound.channel();
+        return bindFuture.channel();
     }
 
     /// The TCP port; 0 if there is none.
     synchronized int port() {
         for (var channel : serverChannels) {
-            if (channel.localAddress() instanceof InetSocketAddress inet) {
-                return inet.getPort();
+            if (channel.localAddress() instanceof InetSocketAddress inetAddress) {
+                return inetAddress.getPort();
             }
         }
         return 0;
@@ -371,14 +375,15 @@ final class Listeners implements AutoCloseable {
 
     /// Adds a line for the port and one for the Unix socket, if there are any, in the format of INFO.
     ///
-    /// @param type `tcp` or `tls`
-    synchronized void addInfoLines(String type, List<String> into) {
+    /// @param listenerType `tcp` or `tls`
+    synchronized void addInfoLines(String listenerType, List<String> infoLines) {
         int port = port();
         if (port != 0) {
-            into.add("name=" + type + ",bind=" + String.join(",bind=", binding.addresses) + ",port=" + port);
+            infoLines.add(
+                    "name=" + listenerType + ",bind=" + String.join(",bind=", binding.addresses) + ",port=" + port);
         }
         if (!unixSocketPath.isEmpty()) {
-            into.add("name=unix,bind=" + unixSocketPath);
+            infoLines.add("name=unix,bind=" + unixSocketPath);
         }
     }
 

@@ -35,9 +35,11 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     /// Chooses the buffer for the next read.
     ///
     /// @param readBytes the size of the last read
-    /// @param argumentBytes the length of the argument that is incomplete after it; negative if there is none
-    void chooseNextBuffer(int readBytes, int argumentBytes) {
-        usesLargeBuffer = argumentBytes > BUFFER_BYTES / 2 || (usesLargeBuffer && readBytes > BUFFER_BYTES / 2);
+    /// @param incompleteArgumentBytes the length of the argument that is incomplete after it; negative if there is
+    ///     none
+    void chooseNextBuffer(int readBytes, int incompleteArgumentBytes) {
+        usesLargeBuffer =
+                incompleteArgumentBytes > BUFFER_BYTES / 2 || (usesLargeBuffer && readBytes > BUFFER_BYTES / 2);
     }
 
     /// Whether the client is known to have closed its half of the connection, although its last bytes may be unread.
@@ -49,12 +51,12 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     @SuppressWarnings("deprecation") // deprecated, but still used by Netty's own interface
     public Handle newHandle() {
         return new MaxMessageHandle() {
-            private int readCount;
+            private int readsInThisCycle;
 
             @Override
             public void reset(ChannelConfig config) {
                 super.reset(config);
-                readCount = 0;
+                readsInThisCycle = 0;
             }
 
             @Override
@@ -64,18 +66,18 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
 
             @Override
             public ByteBuf allocate(ByteBufAllocator allocator) {
-                if (++readCount > 1) {
+                if (++readsInThisCycle > 1) {
                     hasPeerClosed = true;
                     return Unpooled.EMPTY_BUFFER;
                 }
                 MemoryCeiling.measureIfDue();
-                return (usesLargeBuffer ? LARGE_LOOP_BUFFER : LOOP_BUFFER).get().lend(allocator);
+                return (usesLargeBuffer ? LARGE_LOOP_BUFFER : LOOP_BUFFER).get().lendEmptyBuffer(allocator);
             }
 
             /// Netty reports a read into an empty buffer as the end of the input.
             @Override
             public void lastBytesRead(int bytes) {
-                super.lastBytesRead(readCount > 1 ? 0 : bytes);
+                super.lastBytesRead(readsInThisCycle > 1 ? 0 : bytes);
             }
         };
     }

@@ -11,5 +11,5 @@ public final class ModulesSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {}
+    public void writeFields(InfoLines infoLines) {}
 }

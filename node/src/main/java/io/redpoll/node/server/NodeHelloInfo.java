@@ -8,14 +8,14 @@ import java.util.function.Supplier;
 /// The facts about a data node that HELLO returns.
 public final class NodeHelloInfo implements HelloInfo {
     private final Dialect dialect;
-    private final ServingState state;
+    private final ServingState servingState;
     private final BooleanSupplier isMaster;
     private final Supplier<String> availabilityZone;
 
     public NodeHelloInfo(
-            Dialect dialect, ServingState state, BooleanSupplier isMaster, Supplier<String> availabilityZone) {
+            Dialect dialect, ServingState servingState, BooleanSupplier isMaster, Supplier<String> availabilityZone) {
         this.dialect = dialect;
-        this.state = state;
+        this.servingState = servingState;
         this.isMaster = isMaster;
         this.availabilityZone = availabilityZone;
     }
@@ -26,8 +26,8 @@ public final class NodeHelloInfo implements HelloInfo {
     }
 
     @Override
-    public String mode() {
-        return state.isClusterEnabled() ? "cluster" : "standalone";
+    public String serverMode() {
+        return servingState.isClusterEnabled() ? "cluster" : "standalone";
     }
 
     @Override

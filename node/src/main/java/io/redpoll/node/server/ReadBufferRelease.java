@@ -14,10 +14,10 @@ final class ReadBufferRelease extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object received) {
         context.fireChannelRead(received);
-        var encryption = context.pipeline().get(SslHandler.class);
+        var sslHandler = context.pipeline().get(SslHandler.class);
         if (!context.channel().isOpen()) {
             HandshakeLimit.freeTlsEngine(context.channel());
-        } else if (encryption != null && encryption.engine().isInboundDone()) {
+        } else if (sslHandler != null && sslHandler.engine().isInboundDone()) {
             context.fireChannelRead(Unpooled.EMPTY_BUFFER); // the handler drops its unread bytes at the next read
         }
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// one is sent in pieces, so that other clients of the event loop are served in between. Belongs to the event
 /// loop.
 final class ReplyQueue implements ReplyGate.Waiter {
-    private static final int PIECE_BYTES = 128 * 1024;
+    private static final int LARGE_REPLY_CHUNK_BYTES = 128 * 1024;
 
     /// A buffer of at least this size is sent in pieces. It is freed on another thread, because the operating system is
     /// slow to release so many pages.
@@ -32,38 +32,38 @@ final class ReplyQueue implements ReplyGate.Waiter {
     /// The same for the number of replies that are held back, because each takes some heap, however short it is.
     private static final int WAITING_REPLIES_MAX = 8;
 
-    /// @param condition the condition that must be met before the bytes are sent; null for none
-    private record Reply(ReplyGate.@Nullable Condition condition, ByteBuf bytes) {
+    /// @param sendCondition the condition that must be met before the bytes are sent; null for none
+    private record Reply(ReplyGate.@Nullable Condition sendCondition, ByteBuf bytes) {
         boolean isSendable() {
-            return condition == null || condition.isMet();
+            return sendCondition == null || sendCondition.isMet();
         }
     }
 
     private final Channel channel;
     private final EventLoop loop;
     private final SocketWriter socketWriter;
-    private final Runnable onSent;
+    private final Runnable onRepliesSent;
     private final Queue<Reply> waitingReplies = new ArrayDeque<>();
 
     /// The size of the buffers in `waitingReplies`. Changed by the event loop only.
     private final AtomicLong waitingBytes = new AtomicLong();
 
     /// The rest of the large buffers: their unused and their sent parts. Changed by the event loop only.
-    private final AtomicLong largeBufferSlackBytes = new AtomicLong();
+    private final AtomicLong unusedLargeBufferBytes = new AtomicLong();
 
-    private boolean isSendingPiece;
+    private boolean isSendingLargeReplyChunk;
 
     /// The condition with which this queue is registered as the waiter; null if there is none.
     private ReplyGate.@Nullable Condition awaitedCondition;
 
     private boolean isClosed;
 
-    /// @param onSent called after each attempt to send replies that had to wait
-    ReplyQueue(Channel channel, Runnable onSent) {
+    /// @param onRepliesSent called after each attempt to send replies that had to wait
+    ReplyQueue(Channel channel, Runnable onRepliesSent) {
         this.channel = channel;
         this.loop = channel.eventLoop();
         this.socketWriter = new SocketWriter(channel);
-        this.onSent = onSent;
+        this.onRepliesSent = onRepliesSent;
     }
 
     boolean isEmpty() {
@@ -84,66 +84,69 @@ final class ReplyQueue implements ReplyGate.Waiter {
 
     /// The memory of all buffers with unsent replies, also of those in Netty's queue. From any thread.
     long bufferCapacityBytes() {
-        return waitingBytes.get() + largeBufferSlackBytes.get() + socketWriter.queuedCapacityBytes();
+        return waitingBytes.get() + unusedLargeBufferBytes.get() + socketWriter.queuedCapacityBytes();
     }
 
     /// Sends a reply after all earlier ones.
     ///
-    /// @param bytes the reply; the queue releases the buffer
-    /// @param condition a [ReplyGate] condition that is not met yet and that the reply must wait for; null if there
-    ///     is none
-    void send(ByteBuf bytes, ReplyGate.@Nullable Condition condition) {
+    /// @param replyBuffer the reply; the queue releases the buffer
+    /// @param sendCondition a [ReplyGate] condition that is not met yet and that the reply must wait for; null if
+    ///     there is none
+    void send(ByteBuf replyBuffer, ReplyGate.@Nullable Condition sendCondition) {
         if (isClosed) {
-            bytes.release();
+            replyBuffer.release();
             return;
         }
-        if (condition == null && waitingReplies.isEmpty() && !isLarge(bytes)) {
-            socketWriter.write(bytes);
+        if (sendCondition == null && waitingReplies.isEmpty() && !isLargeBuffer(replyBuffer)) {
+            socketWriter.write(replyBuffer);
             return;
         }
-        waitingBytes.addAndGet(accountedBytes(bytes));
-        if (isLarge(bytes)) {
-            largeBufferSlackBytes.addAndGet(bytes.capacity() - accountedBytes(bytes));
+        waitingBytes.addAndGet(accountedBytes(replyBuffer));
+        if (isLargeBuffer(replyBuffer)) {
+            unusedLargeBufferBytes.addAndGet(replyBuffer.capacity() - accountedBytes(replyBuffer));
         }
-        waitingReplies.add(new Reply(condition, bytes));
+        waitingReplies.add(new Reply(sendCondition, replyBuffer));
         sendWaitingReplies();
     }
 
-    private static boolean isLarge(ByteBuf bytes) {
-        return bytes.capacity() >= LARGE_BUFFER_BYTES_MIN;
+    private static boolean isLargeBuffer(ByteBuf replyBuffer) {
+        return replyBuffer.capacity() >= LARGE_BUFFER_BYTES_MIN;
     }
 
     /// The memory that a buffer counts for: its capacity or, if it is large, only the part that is not sent yet.
-    private static int accountedBytes(ByteBuf bytes) {
-        return isLarge(bytes) ? bytes.readableBytes() : bytes.capacity();
+    private static int accountedBytes(ByteBuf replyBuffer) {
+        return isLargeBuffer(replyBuffer) ? replyBuffer.readableBytes() : replyBuffer.capacity();
     }
 
     private void continueSending() {
         sendWaitingReplies();
-        onSent.run();
+        onRepliesSent.run();
     }
 
     private void sendWaitingReplies() {
         boolean hasSent = false;
-        for (var next = waitingReplies.peek();
-                next != null && !isSendingPiece && next.isSendable();
-                next = waitingReplies.peek()) {
+        for (var nextReply = waitingReplies.peek();
+                nextReply != null && !isSendingLargeReplyChunk && nextReply.isSendable();
+                nextReply = waitingReplies.peek()) {
             hasSent = true;
-            if (isLarge(next.bytes())) {
-                sendPiece(next.bytes());
+            if (isLargeBuffer(nextReply.bytes())) {
+                sendLargeReplyChunk(nextReply.bytes());
             } else {
                 waitingReplies.remove();
-                waitingBytes.addAndGet(-accountedBytes(next.bytes()));
-                socketWriter.enqueue(next.bytes());
+                waitingBytes.addAndGet(-accountedBytes(nextReply.bytes()));
+                socketWriter.enqueue(nextReply.bytes());
             }
         }
         if (hasSent) {
             channel.flush();
         }
-        var held = waitingReplies.peek();
-        if (held != null && held.condition() != null && !isSendingPiece && awaitedCondition == null) {
-            awaitedCondition = held.condition();
-            held.condition().notifyWhenMet(this);
+        var firstHeldReply = waitingReplies.peek();
+        if (firstHeldReply != null
+                && firstHeldReply.sendCondition() != null
+                && !isSendingLargeReplyChunk
+                && awaitedCondition == null) {
+            awaitedCondition = firstHeldReply.sendCondition();
+            firstHeldReply.sendCondition().notifyWhenMet(this);
         }
     }
 
@@ -163,23 +166,23 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     /// Sends the next piece of the first reply.
-    private void sendPiece(ByteBuf bytes) {
-        int length = Math.min(PIECE_BYTES, bytes.readableBytes());
-        var piece = bytes.readRetainedSlice(length);
+    private void sendLargeReplyChunk(ByteBuf replyBuffer) {
+        int length = Math.min(LARGE_REPLY_CHUNK_BYTES, replyBuffer.readableBytes());
+        var chunk = replyBuffer.readRetainedSlice(length);
         waitingBytes.addAndGet(-length);
-        largeBufferSlackBytes.addAndGet(length);
-        isSendingPiece = true;
-        boolean isLast = !bytes.isReadable();
-        if (isLast) {
+        unusedLargeBufferBytes.addAndGet(length);
+        isSendingLargeReplyChunk = true;
+        boolean isLastChunk = !replyBuffer.isReadable();
+        if (isLastChunk) {
             waitingReplies.remove();
         }
-        channel.write(piece).addListener(done -> {
-            isSendingPiece = false;
-            if (isLast && !done.isSuccess()) {
-                bytes.release(); // the client may have been closed for this memory
-            } else if (isLast) {
-                largeBufferSlackBytes.addAndGet(isClosed ? 0 : -bytes.capacity());
-                releaseInBackground(bytes);
+        channel.write(chunk).addListener(done -> {
+            isSendingLargeReplyChunk = false;
+            if (isLastChunk && !done.isSuccess()) {
+                replyBuffer.release(); // the client may have been closed for this memory
+            } else if (isLastChunk) {
+                unusedLargeBufferBytes.addAndGet(isClosed ? 0 : -replyBuffer.capacity());
+                releaseInBackground(replyBuffer);
             }
             if (!isClosed) {
                 // Use schedule() instead of execute(), because the event loop runs all immediate tasks before it reads
@@ -211,6 +214,6 @@ final class ReplyQueue implements ReplyGate.Waiter {
         waitingReplies.forEach(reply -> reply.bytes().release());
         waitingReplies.clear();
         waitingBytes.set(0);
-        largeBufferSlackBytes.set(0);
+        unusedLargeBufferBytes.set(0);
     }
 }

@@ -19,15 +19,15 @@ final class RequestBuffer {
     private boolean isLoopReadBuffer;
 
     /// @param received belongs to this object from now on
-    void add(ByteBuf received) {
+    void appendAndTakeOwnership(ByteBuf received) {
         if (buffer == null) {
             buffer = received;
             isLoopReadBuffer = true;
             return;
         }
-        var grown = GrowingBuffers.ensureWritable(buffer, received.readableBytes());
-        buffer = grown;
-        grown.writeBytes(received);
+        var grownBuffer = GrowingBuffers.ensureWritable(buffer, received.readableBytes());
+        buffer = grownBuffer;
+        grownBuffer.writeBytes(received);
         received.release();
     }
 
@@ -39,52 +39,54 @@ final class RequestBuffer {
 
     /// Frees the bytes that were skipped, and copies the rest out of the event loop's buffer.
     void compact(ByteBufAllocator allocator) {
-        var kept = buffer;
-        if (kept == null || !kept.isReadable()) {
+        var currentBuffer = buffer;
+        if (currentBuffer == null || !currentBuffer.isReadable()) {
             release();
         } else if (isLoopReadBuffer
-                || kept.readerIndex() > kept.capacity() / 2
-                || isWorthCopying(kept.readerIndex(), kept.readableBytes())) {
-            var rest = GrowingBuffers.allocate(allocator, Math.max(256, kept.readableBytes()));
-            rest.writeBytes(kept);
+                || currentBuffer.readerIndex() > currentBuffer.capacity() / 2
+                || isWorthCompacting(currentBuffer.readerIndex(), currentBuffer.readableBytes())) {
+            var compactedBuffer = GrowingBuffers.allocate(allocator, Math.max(256, currentBuffer.readableBytes()));
+            compactedBuffer.writeBytes(currentBuffer);
             release();
-            buffer = rest;
+            buffer = compactedBuffer;
         }
     }
 
     /// A long pipeline would take quadratic time if its rest were copied after each few requests.
-    private static boolean isWorthCopying(long consumedBytes, long restBytes) {
-        return consumedBytes > Math.max(COMPACTION_THRESHOLD_BYTES, restBytes / 8);
+    private static boolean isWorthCompacting(long consumedBytes, long unprocessedByteCount) {
+        return consumedBytes > Math.max(COMPACTION_THRESHOLD_BYTES, unprocessedByteCount / 8);
     }
 
     /// Shares the bytes between two addresses; null unless they are a large part of a large buffer. The slice keeps
     /// all of that buffer, and [#compact] does not reuse it.
     @Nullable
     ByteBuf retainSliceIfLarge(long startAddress, long endAddress) {
-        var kept = buffer;
-        return kept == null
+        var currentBuffer = buffer;
+        return currentBuffer == null
                         || isLoopReadBuffer
-                        || endAddress - startAddress <= Math.max(COMPACTION_THRESHOLD_BYTES, kept.capacity() / 3)
+                        || endAddress - startAddress
+                                <= Math.max(COMPACTION_THRESHOLD_BYTES, currentBuffer.capacity() / 3)
                 ? null
-                : kept.retainedSlice((int) (startAddress - kept.memoryAddress()), (int) (endAddress - startAddress));
+                : currentBuffer.retainedSlice(
+                        (int) (startAddress - currentBuffer.memoryAddress()), (int) (endAddress - startAddress));
     }
 
     long unprocessedBytes() {
-        var kept = buffer;
-        return kept == null ? 0 : kept.readableBytes();
+        var currentBuffer = buffer;
+        return currentBuffer == null ? 0 : currentBuffer.readableBytes();
     }
 
     long spareCapacityBytes() {
-        var kept = buffer;
-        return kept == null || isLoopReadBuffer ? 0 : kept.writableBytes();
+        var currentBuffer = buffer;
+        return currentBuffer == null || isLoopReadBuffer ? 0 : currentBuffer.writableBytes();
     }
 
     void release() {
-        var kept = buffer;
+        var currentBuffer = buffer;
         buffer = null;
         isLoopReadBuffer = false;
-        if (kept != null) {
-            kept.release();
+        if (currentBuffer != null) {
+            currentBuffer.release();
         }
     }
 }

@@ -38,7 +38,7 @@ public final class RespServer implements AutoCloseable {
     static final AttributeKey<Boolean> IS_EXTERNAL_CLIENT = AttributeKey.valueOf("external");
 
     private static final long DRAIN_TIMEOUT_SECONDS = 1;
-    private static final int KEEPALIVE_PROBES = 3;
+    private static final int KEEPALIVE_PROBE_COUNT = 3;
 
     /// Linux refuses a longer time.
     private static final int KEEPALIVE_SECONDS_MAX = 32_767;
@@ -46,15 +46,15 @@ public final class RespServer implements AutoCloseable {
     private final ServerLimits limits;
     private final Sessions sessions;
     private final ReplyGate replyGate;
-    private final Supplier<Runner> runnerFactory;
-    private final EventLoopGroup loops;
-    private final Map<EventLoop, Runner> runnerByLoop = new ConcurrentHashMap<>();
+    private final Supplier<Runner> requestRunnerFactory;
+    private final EventLoopGroup clientLoops;
+    private final Map<EventLoop, Runner> requestRunnerByLoop = new ConcurrentHashMap<>();
     private final Map<EventLoop, ClosedConnections> closedConnectionsByLoop = new ConcurrentHashMap<>();
-    private final Set<EventLoop> loopsWithQueuedRelease = ConcurrentHashMap.newKeySet();
-    private final EventLoopGroup acceptor;
-    private final Listeners listeners;
+    private final Set<EventLoop> loopsWithCacheReleaseQueued = ConcurrentHashMap.newKeySet();
+    private final EventLoopGroup acceptorLoops;
+    private final Listeners plaintextListeners;
     private final Listeners tlsListeners;
-    private final Listeners externalListeners;
+    private final Listeners externalPlaintextListeners;
     private final Listeners externalTlsListeners;
 
     /// @param tls the TLS settings for clients of `tls-port`
@@ -65,41 +65,49 @@ public final class RespServer implements AutoCloseable {
             Sessions sessions,
             ReplyGate replyGate,
             TlsContext tls,
-            Supplier<Runner> runnerFactory,
+            Supplier<Runner> requestRunnerFactory,
             LoopWatch loopWatch) {
         this.limits = limits;
         this.sessions = sessions;
         this.replyGate = replyGate;
-        this.runnerFactory = runnerFactory;
-        this.loops = HandoffEventLoop.newGroup(
+        this.requestRunnerFactory = requestRunnerFactory;
+        this.clientLoops = HandoffEventLoop.newGroup(
                 loopCount,
                 Thread.ofPlatform().name("loop-", 0).factory(),
                 EventLoops.fastestTransport(() -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM)));
-        this.acceptor =
+        this.acceptorLoops =
                 EventLoops.createGroup(1, Thread.ofPlatform().name("acceptor").factory());
         var handshakes = new TlsHandshakes(tls, limits, sessions, MemoryCeiling.PROCESS, this::serveClient);
-        Consumer<Channel> plain = channel -> {
+        Consumer<Channel> acceptPlaintext = channel -> {
             enableKeepAlive(channel);
             serveClient(channel, limits.defaultUser());
         };
-        Consumer<Channel> encrypted = channel -> {
+        Consumer<Channel> acceptTls = channel -> {
             enableKeepAlive(channel);
             handshakes.startHandshake(channel);
         };
-        var sockets = new AcceptedSockets(sessions::countRejectedConnection);
-        this.listeners = new Listeners(acceptor, loops, sockets, "port", plain);
-        this.tlsListeners = new Listeners(acceptor, loops, sockets, "tls-port", encrypted);
-        this.externalListeners =
-                new Listeners(acceptor, loops, sockets, "cluster-external-port", markingClientsAsExternal(plain));
+        var acceptedSockets = new AcceptedSockets(sessions::countRejectedConnection);
+        this.plaintextListeners = new Listeners(acceptorLoops, clientLoops, acceptedSockets, "port", acceptPlaintext);
+        this.tlsListeners = new Listeners(acceptorLoops, clientLoops, acceptedSockets, "tls-port", acceptTls);
+        this.externalPlaintextListeners = new Listeners(
+                acceptorLoops,
+                clientLoops,
+                acceptedSockets,
+                "cluster-external-port",
+                markingClientsAsExternal(acceptPlaintext));
         this.externalTlsListeners = new Listeners(
-                acceptor, loops, sockets, "cluster-external-tls-port", markingClientsAsExternal(encrypted));
-        new ClientLimitEnforcer(sessions, handshakes, acceptor).start();
-        loopWatch.addLoops(loops);
-        loopWatch.addLoops(acceptor);
+                acceptorLoops,
+                clientLoops,
+                acceptedSockets,
+                "cluster-external-tls-port",
+                markingClientsAsExternal(acceptTls));
+        new ClientLimitEnforcer(sessions, handshakes, acceptorLoops).start();
+        loopWatch.addLoops(clientLoops);
+        loopWatch.addLoops(acceptorLoops);
     }
 
-    private static Consumer<Channel> markingClientsAsExternal(Consumer<Channel> accept) {
-        return accept.andThen(channel -> channel.attr(IS_EXTERNAL_CLIENT).set(true));
+    private static Consumer<Channel> markingClientsAsExternal(Consumer<Channel> acceptHandler) {
+        return acceptHandler.andThen(channel -> channel.attr(IS_EXTERNAL_CLIENT).set(true));
     }
 
     /// Begins to accept clients at every address of `bind`, with TLS and without, and at the Unix socket.
@@ -108,7 +116,7 @@ public final class RespServer implements AutoCloseable {
     public void listen(ServerConfig config) throws IOException {
         listen(config.bindAddresses(), config.port(), config.tlsPort(), config.tcpBacklog());
         if (!config.unixSocketPath().isEmpty()) {
-            listeners.listenUnix(
+            plaintextListeners.listenUnix(
                     config.unixSocketPath(),
                     config.unixSocketPermissions(),
                     config.unixSocketGroup(),
@@ -126,7 +134,7 @@ public final class RespServer implements AutoCloseable {
     /// @param tlsPort 0 for none
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
     public void listen(List<String> addresses, int port, int tlsPort, int backlog) throws IOException {
-        listeners.listen(new Listeners.Binding(addresses, port), backlog);
+        plaintextListeners.listen(new Listeners.Binding(addresses, port), backlog);
         tlsListeners.listen(new Listeners.Binding(addresses, tlsPort), backlog);
     }
 
@@ -138,7 +146,7 @@ public final class RespServer implements AutoCloseable {
     /// @param tlsPort 0 for none
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
     public void listenExternal(List<String> addresses, int port, int tlsPort, int backlog) throws IOException {
-        externalListeners.listen(new Listeners.Binding(addresses, port), backlog);
+        externalPlaintextListeners.listen(new Listeners.Binding(addresses, port), backlog);
         externalTlsListeners.listen(new Listeners.Binding(addresses, tlsPort), backlog);
     }
 
@@ -146,32 +154,35 @@ public final class RespServer implements AutoCloseable {
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
     public void rebind(ServerConfig config) throws ConfigException {
-        var ports = new LinkedHashMap<Listeners, Integer>();
-        ports.put(listeners, config.port());
-        ports.put(tlsListeners, config.tlsPort());
-        for (var external : List.of(externalListeners, externalTlsListeners)) {
+        var portByListeners = new LinkedHashMap<Listeners, Integer>();
+        portByListeners.put(plaintextListeners, config.port());
+        portByListeners.put(tlsListeners, config.tlsPort());
+        for (var external : List.of(externalPlaintextListeners, externalTlsListeners)) {
             if (external.binding().port() != 0) {
-                ports.put(external, external.binding().port());
+                portByListeners.put(external, external.binding().port());
             }
         }
-        boolean needsTlsPort =
+        boolean takesFormerTlsPort =
                 config.port() != 0 && config.port() == tlsListeners.binding().port();
-        rebind(needsTlsPort ? ports.reversed() : ports, config);
+        rebind(takesFormerTlsPort ? portByListeners.reversed() : portByListeners, config);
     }
 
     /// Moves all listeners to their new ports, or none. The order matters, because one may free a port that the
     /// next needs.
-    private static void rebind(SequencedMap<Listeners, Integer> ports, ServerConfig config) throws ConfigException {
-        if (ports.isEmpty()) {
+    private static void rebind(SequencedMap<Listeners, Integer> portByListeners, ServerConfig config)
+            throws ConfigException {
+        if (portByListeners.isEmpty()) {
             return;
         }
-        var first = ports.pollFirstEntry();
-        var before = first.getKey().binding();
-        first.getKey().rebind(new Listeners.Binding(config.bindAddresses(), first.getValue()), config.tcpBacklog());
+        var firstEntry = portByListeners.pollFirstEntry();
+        var formerBinding = firstEntry.getKey().binding();
+        firstEntry
+                .getKey()
+                .rebind(new Listeners.Binding(config.bindAddresses(), firstEntry.getValue()), config.tcpBacklog());
         try {
-            rebind(ports, config);
+            rebind(portByListeners, config);
         } catch (ConfigException e) {
-            first.getKey().rebind(before, config.tcpBacklog());
+            firstEntry.getKey().rebind(formerBinding, config.tcpBacklog());
             throw e;
         }
     }
@@ -184,7 +195,7 @@ public final class RespServer implements AutoCloseable {
             throw ConfigRewrite.wouldNotStartError("it would listen nowhere");
         }
         var bindings = bindingsOf(rewrittenConfig);
-        if (!bindings.equals(List.of(listeners.binding(), tlsListeners.binding()))
+        if (!bindings.equals(List.of(plaintextListeners.binding(), tlsListeners.binding()))
                 && !bindings.equals(bindingsOf(startupConfig))) {
             throw new ConfigException("Rewriting config file: bind, port and tls-port have changed, and the next start"
                     + " would take only some of them from the file");
@@ -199,26 +210,26 @@ public final class RespServer implements AutoCloseable {
 
     /// Whether clients can connect by TCP, TLS or the Unix socket.
     private boolean isListening() {
-        return listeners.isListening() || tlsListeners.isListening();
+        return plaintextListeners.isListening() || tlsListeners.isListening();
     }
 
     /// Whether the server listens on the ports that this configuration names.
     public boolean listensOnPortsOf(ServerConfig config) {
-        return listeners.binding().port() == config.port()
+        return plaintextListeners.binding().port() == config.port()
                 && tlsListeners.binding().port() == config.tlsPort();
     }
 
     /// The addresses for clients of the internal network, in the format of INFO: `name=tcp,bind=*,port=6379`.
     public List<String> listenerInfoLines() {
         var lines = new ArrayList<String>();
-        listeners.addInfoLines("tcp", lines);
+        plaintextListeners.addInfoLines("tcp", lines);
         tlsListeners.addInfoLines("tls", lines);
         return lines;
     }
 
     /// The port for clients; the TLS port if it is the only one; 0 if there is none.
     public int port() {
-        int port = listeners.port();
+        int port = plaintextListeners.port();
         return port != 0 ? port : tlsListeners.port();
     }
 
@@ -229,10 +240,10 @@ public final class RespServer implements AutoCloseable {
 
     /// Makes each event loop free its cached memory soon.
     public void releaseAllCachedBlocks() {
-        runnerByLoop.forEach((loop, runner) -> {
-            if (loopsWithQueuedRelease.add(loop)) {
+        requestRunnerByLoop.forEach((loop, runner) -> {
+            if (loopsWithCacheReleaseQueued.add(loop)) {
                 loop.execute(() -> {
-                    loopsWithQueuedRelease.remove(loop);
+                    loopsWithCacheReleaseQueued.remove(loop);
                     runner.releaseCachedBlocks();
                 });
             }
@@ -240,43 +251,44 @@ public final class RespServer implements AutoCloseable {
     }
 
     private void serveClient(Channel channel, User user) {
-        var runner = runnerByLoop.computeIfAbsent(channel.eventLoop(), loop -> runnerFactory.get());
-        var closed = closedConnectionsByLoop.computeIfAbsent(channel.eventLoop(), loop -> new ClosedConnections());
+        var runner = requestRunnerByLoop.computeIfAbsent(channel.eventLoop(), loop -> requestRunnerFactory.get());
+        var closedConnections =
+                closedConnectionsByLoop.computeIfAbsent(channel.eventLoop(), loop -> new ClosedConnections());
         channel.pipeline()
                 .addLast(new ClientConnection(
-                        channel, user, MonotonicClock.SYSTEM, limits, sessions, replyGate, runner, closed));
+                        channel, user, MonotonicClock.SYSTEM, limits, sessions, replyGate, runner, closedConnections));
     }
 
     private void enableKeepAlive(Channel channel) {
-        if (channel instanceof EpollSocketChannel tcp) {
-            enableKeepAlive(tcp.config(), Math.min(limits.keepaliveSeconds(), KEEPALIVE_SECONDS_MAX));
+        if (channel instanceof EpollSocketChannel tcpChannel) {
+            enableKeepAlive(tcpChannel.config(), Math.min(limits.keepaliveSeconds(), KEEPALIVE_SECONDS_MAX));
         }
     }
 
     /// As in Redis: three probes, with a third of the time between them (anet.c, anetKeepAlive).
-    private static void enableKeepAlive(EpollSocketChannelConfig socket, int seconds) {
-        if (seconds > 0) {
-            socket.setKeepAlive(true);
-            socket.setTcpKeepIdle(seconds);
-            socket.setTcpKeepIntvl(Math.max(1, seconds / KEEPALIVE_PROBES));
-            socket.setTcpKeepCnt(KEEPALIVE_PROBES);
+    private static void enableKeepAlive(EpollSocketChannelConfig socketConfig, int keepaliveSeconds) {
+        if (keepaliveSeconds > 0) {
+            socketConfig.setKeepAlive(true);
+            socketConfig.setTcpKeepIdle(keepaliveSeconds);
+            socketConfig.setTcpKeepIntvl(Math.max(1, keepaliveSeconds / KEEPALIVE_PROBE_COUNT));
+            socketConfig.setTcpKeepCnt(KEEPALIVE_PROBE_COUNT);
         }
     }
 
     /// Returns when the event loops have completed all earlier tasks.
     public void awaitQueuedTasks() {
-        for (var loop : loops) {
+        for (var loop : clientLoops) {
             loop.submit(() -> {}).awaitUninterruptibly(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
     @Override
     public void close() {
-        listeners.close();
+        plaintextListeners.close();
         tlsListeners.close();
-        externalListeners.close();
+        externalPlaintextListeners.close();
         externalTlsListeners.close();
-        acceptor.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
+        acceptorLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        clientLoops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
     }
 }

@@ -19,27 +19,27 @@ final class ReusedBuffer {
         }
 
         @Override
-        protected void onRemoval(List<ReusedBuffer> all) {
-            all.forEach(ReusedBuffer::release);
+        protected void onRemoval(List<ReusedBuffer> buffersOfLoop) {
+            buffersOfLoop.forEach(ReusedBuffer::release);
         }
     };
 
-    private final int capacity;
-    private final int capacityMax;
+    private final int initialCapacityBytes;
+    private final int capacityBytesMax;
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
 
-    /// @param capacityMax limits what stays allocated between uses, for which no client is charged
-    ReusedBuffer(int capacity, int capacityMax) {
-        this.capacityMax = capacityMax;
-        this.capacity = capacity;
+    /// @param capacityBytesMax limits what stays allocated between uses, for which no client is charged
+    ReusedBuffer(int initialCapacityBytes, int capacityBytesMax) {
+        this.capacityBytesMax = capacityBytesMax;
+        this.initialCapacityBytes = initialCapacityBytes;
         BUFFERS_OF_LOOP.get().add(this);
     }
 
     /// Returns an empty buffer, which the caller must release.
-    ByteBuf lend(ByteBufAllocator allocator) {
-        if (buffer.capacity() < capacity || buffer.refCnt() > 1) {
+    ByteBuf lendEmptyBuffer(ByteBufAllocator allocator) {
+        if (buffer.capacity() < initialCapacityBytes || buffer.refCnt() > 1) {
             release();
-            buffer = allocator.directBuffer(capacity, capacityMax);
+            buffer = allocator.directBuffer(initialCapacityBytes, capacityBytesMax);
         }
         return buffer.clear().retain();
     }

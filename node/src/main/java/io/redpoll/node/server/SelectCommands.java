@@ -17,11 +17,11 @@ import io.redpoll.node.store.Keyspace;
 /// SELECT, which changes the database of the connection.
 public final class SelectCommands implements Family {
     private final Keyspace keyspace;
-    private final ServingState state;
+    private final ServingState servingState;
 
-    public SelectCommands(Keyspace keyspace, ServingState state) {
+    public SelectCommands(Keyspace keyspace, ServingState servingState) {
         this.keyspace = keyspace;
-        this.state = state;
+        this.servingState = servingState;
     }
 
     @Override
@@ -36,15 +36,15 @@ public final class SelectCommands implements Family {
 
     /// Replies with OK.
     void select(Call call) {
-        int index = call.intAt(1);
-        if (state.isClusterEnabled() && index != 0) {
+        int databaseIndex = call.intAt(1);
+        if (servingState.isClusterEnabled() && databaseIndex != 0) {
             throw CommandException.error("SELECT is not allowed in cluster mode");
         }
-        if (index < 0 || index >= keyspace.databaseCount()) {
+        if (databaseIndex < 0 || databaseIndex >= keyspace.databaseCount()) {
             throw DB_INDEX_OUT_OF_RANGE;
         }
-        call.requireRoomForDatabase(index);
-        call.session().selectDb(index);
+        call.requireRoomForDatabase(databaseIndex);
+        call.session().selectDb(databaseIndex);
         call.reply().ok();
     }
 }

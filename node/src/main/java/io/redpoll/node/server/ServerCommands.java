@@ -53,7 +53,7 @@ public final class ServerCommands implements Family {
 
     /// Replies with text, a line `name:value` for each fact.
     void info(Call call) {
-        info.reply(call);
+        info.replyWithRequestedSections(call);
     }
 
     final Command time = runs("time", LOADING, STALE, FAST)
@@ -64,10 +64,10 @@ public final class ServerCommands implements Family {
 
     /// Replies with two strings: the seconds since 1970, and the microseconds within the current second.
     void time(Call call) {
-        long us = clock.nowUs();
+        long nowUs = clock.nowUs();
         call.reply().array(2);
-        call.reply().bulk(us / 1_000_000);
-        call.reply().bulk(us % 1_000_000);
+        call.reply().bulk(nowUs / 1_000_000);
+        call.reply().bulk(nowUs % 1_000_000);
     }
 
     final Command dbsize = reads("dbsize", FAST)
@@ -136,7 +136,7 @@ public final class ServerCommands implements Family {
         var options = ShutdownOptions.parse(call);
         if (!options.isAbort()) {
             beginShutdown(call, options);
-        } else if (shutdown.abort()) {
+        } else if (shutdown.tryAbort()) {
             call.reply().ok();
         } else {
             throw CommandException.NO_SHUTDOWN_IN_PROGRESS;

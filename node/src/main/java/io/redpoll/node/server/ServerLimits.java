@@ -71,7 +71,7 @@ public interface ServerLimits extends ClientBudget.Limits {
     User defaultUser();
 
     /// The user that a trusted certificate names; null if there is none, or if it is disabled.
-    default @Nullable User findCertificateUser(String name) {
+    default @Nullable User findCertificateUser(String userName) {
         return null;
     }
 }

@@ -24,7 +24,7 @@ public final class ServerSection implements InfoSection {
     private final Supplier<List<String>> listenerInfoLines;
     private final String supervisedMode;
     private final @Nullable Path configFile;
-    private final long startedNs = System.nanoTime();
+    private final long startedAtNs = System.nanoTime();
 
     /// @param port read at each use, because it is known only once the server listens
     /// @param listenerInfoLines where the server listens, see [RespServer#listenerInfoLines()]
@@ -51,21 +51,22 @@ public final class ServerSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
+    public void writeFields(InfoLines infoLines) {
         long nowUs = clock.nowUs();
-        long upSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNs);
+        long uptimeSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedAtNs);
         var dialect = helloInfo.dialect();
-        to.addField("redis_version", dialect.reportedRedisVersion());
+        infoLines.addField("redis_version", dialect.reportedRedisVersion());
         if (dialect == Dialect.VALKEY) {
-            to.addField("server_name", dialect.serverName()).addField("valkey_version", dialect.serverVersion());
+            infoLines.addField("server_name", dialect.serverName()).addField("valkey_version", dialect.serverVersion());
         } else {
-            to.addField("server_name", "redpoll");
+            infoLines.addField("server_name", "redpoll");
         }
-        to.addField("redpoll_version", Version.VERSION)
+        infoLines
+                .addField("redpoll_version", Version.VERSION)
                 .addField("redis_git_sha1", "00000000")
                 .addField("redis_git_dirty", 0)
                 .addField("redis_build_id", "0")
-                .addField("redis_mode", helloInfo.mode())
+                .addField("redis_mode", helloInfo.serverMode())
                 .addField(
                         "os",
                         systemProperty("os.name") + " " + systemProperty("os.version") + " "
@@ -81,8 +82,8 @@ public final class ServerSection implements InfoSection {
                 .addField("run_id", runId)
                 .addField("tcp_port", port.getAsInt())
                 .addField("server_time_usec", nowUs)
-                .addField("uptime_in_seconds", upSeconds)
-                .addField("uptime_in_days", TimeUnit.SECONDS.toDays(upSeconds))
+                .addField("uptime_in_seconds", uptimeSeconds)
+                .addField("uptime_in_days", TimeUnit.SECONDS.toDays(uptimeSeconds))
                 .addField("hz", 10)
                 .addField("configured_hz", 10)
                 .addField("lru_clock", (nowUs / 1_000_000) & 0xff_ffff)
@@ -92,9 +93,9 @@ public final class ServerSection implements InfoSection {
                         configFile == null ? "" : configFile.toAbsolutePath().toString())
                 .addField("io_threads_active", 0)
                 .addField("availability_zone", helloInfo.availabilityZone());
-        var bindings = listenerInfoLines.get();
-        for (int i = 0; i < bindings.size(); i++) {
-            to.addField("listener" + i, bindings.get(i));
+        var listenerLines = listenerInfoLines.get();
+        for (int i = 0; i < listenerLines.size(); i++) {
+            infoLines.addField("listener" + i, listenerLines.get(i));
         }
     }
 

@@ -13,12 +13,12 @@ public interface Shutdown {
     /// Begins a shutdown: writes are stopped, replicas and the disk get the latest changes, then the process exits.
     ///
     /// @param skipsReplicaWait whether to skip waiting for replicas
-    /// @param force whether to exit even if the data could not be saved
+    /// @param isForced whether to exit even if the data could not be saved
     /// @param onSaveFailed called if the process keeps running because the data could not be saved
-    void begin(Saving saving, boolean skipsReplicaWait, boolean force, Runnable onSaveFailed);
+    void begin(Saving saveMode, boolean skipsReplicaWait, boolean isForced, Runnable onSaveFailed);
 
     /// Cancels the shutdown, if that is still possible.
     ///
     /// @return whether a shutdown was in progress
-    boolean abort();
+    boolean tryAbort();
 }

@@ -9,29 +9,29 @@ import io.redpoll.node.server.Shutdown.Saving;
 public record ShutdownOptions(Saving saveMode, boolean skipsReplicaWait, boolean isForced, boolean isAbort) {
     /// Throws a syntax error if an option is unknown, or contradicts another one.
     public static ShutdownOptions parse(Call call) {
-        var saving = Saving.AS_CONFIGURED;
-        boolean now = false;
-        boolean force = false;
-        boolean abort = false;
+        var saveMode = Saving.AS_CONFIGURED;
+        boolean skipsReplicaWait = false;
+        boolean isForced = false;
+        boolean isAbort = false;
         var options = call.optionsFrom(1);
         while (options.next()) {
-            if (options.is("SAVE") && saving != Saving.NO) {
-                saving = Saving.YES;
-            } else if (options.is("NOSAVE") && saving != Saving.YES) {
-                saving = Saving.NO;
+            if (options.is("SAVE") && saveMode != Saving.NO) {
+                saveMode = Saving.YES;
+            } else if (options.is("NOSAVE") && saveMode != Saving.YES) {
+                saveMode = Saving.NO;
             } else if (options.is("NOW")) {
-                now = true;
+                skipsReplicaWait = true;
             } else if (options.is("FORCE")) {
-                force = true;
+                isForced = true;
             } else if (options.is("ABORT")) {
-                abort = true;
+                isAbort = true;
             } else {
                 throw SYNTAX;
             }
         }
-        if (abort && (saving != Saving.AS_CONFIGURED || now || force)) {
+        if (isAbort && (saveMode != Saving.AS_CONFIGURED || skipsReplicaWait || isForced)) {
             throw SYNTAX;
         }
-        return new ShutdownOptions(saving, now, force, abort);
+        return new ShutdownOptions(saveMode, skipsReplicaWait, isForced, isAbort);
     }
 }

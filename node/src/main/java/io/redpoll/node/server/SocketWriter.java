@@ -16,7 +16,7 @@ final class SocketWriter {
     private final Channel channel;
 
     /// Null if all bytes must go through Netty.
-    private final @Nullable Socket socket;
+    private final @Nullable Socket directWriteSocket;
 
     /// The capacity of the largest buffer since Netty's queue was last empty. Other threads may read an outdated value.
     private int largestQueuedBufferBytes;
@@ -24,18 +24,21 @@ final class SocketWriter {
     /// @param channel a channel that has its TLS handler already, if it is encrypted
     SocketWriter(Channel channel) {
         this.channel = channel;
-        boolean isPlain = channel.pipeline().get(SslHandler.class) == null;
-        socket = isPlain && channel instanceof UnixChannel unix && unix.fd() instanceof Socket own ? own : null;
+        boolean isPlaintext = channel.pipeline().get(SslHandler.class) == null;
+        directWriteSocket =
+                isPlaintext && channel instanceof UnixChannel unix && unix.fd() instanceof Socket channelSocket
+                        ? channelSocket
+                        : null;
     }
 
     /// Sends the bytes after all earlier ones, and releases the buffer when they are sent.
-    void write(ByteBuf bytes) {
-        writeDirectly(bytes);
-        if (bytes.isReadable()) {
-            enqueue(bytes);
+    void write(ByteBuf replyBuffer) {
+        tryWriteToSocket(replyBuffer);
+        if (replyBuffer.isReadable()) {
+            enqueue(replyBuffer);
             channel.flush();
         } else {
-            bytes.release();
+            replyBuffer.release();
         }
     }
 
@@ -43,36 +46,41 @@ final class SocketWriter {
     ///
     /// Netty limits its queue by bytes, but each short reply there keeps a whole buffer. So the channel also stops
     /// being writable if there are many, and further replies are collected in one buffer.
-    void enqueue(ByteBuf bytes) {
-        var queued = channel.unsafe().outboundBuffer();
-        boolean isFirst = queued == null || queued.totalPendingWriteBytes() == 0;
-        largestQueuedBufferBytes = Math.max(isFirst ? 0 : largestQueuedBufferBytes, bytes.capacity());
-        if (queued == null || queued.size() < QUEUED_BUFFERS_MAX) {
-            channel.write(bytes, channel.voidPromise());
+    void enqueue(ByteBuf replyBuffer) {
+        var outboundBuffer = channel.unsafe().outboundBuffer();
+        boolean isQueueEmpty = outboundBuffer == null || outboundBuffer.totalPendingWriteBytes() == 0;
+        largestQueuedBufferBytes = Math.max(isQueueEmpty ? 0 : largestQueuedBufferBytes, replyBuffer.capacity());
+        if (outboundBuffer == null || outboundBuffer.size() < QUEUED_BUFFERS_MAX) {
+            channel.write(replyBuffer, channel.voidPromise());
         } else {
-            queued.setUserDefinedWritability(1, false);
-            channel.write(bytes).addListener(_ -> queued.setUserDefinedWritability(1, true));
+            outboundBuffer.setUserDefinedWritability(1, false);
+            channel.write(replyBuffer).addListener(_ -> outboundBuffer.setUserDefinedWritability(1, true));
         }
     }
 
     /// An estimate of the memory in Netty's queue, which itself counts only the unsent bytes. From any thread.
     long queuedCapacityBytes() {
-        var queued = channel.unsafe().outboundBuffer();
-        if (queued == null) {
+        var outboundBuffer = channel.unsafe().outboundBuffer();
+        if (outboundBuffer == null) {
             return 0;
         }
-        return Math.max(queued.totalPendingWriteBytes(), (long) queued.size() * largestQueuedBufferBytes);
+        return Math.max(
+                outboundBuffer.totalPendingWriteBytes(), (long) outboundBuffer.size() * largestQueuedBufferBytes);
     }
 
     /// Consumes as many bytes as the socket accepts now.
-    private void writeDirectly(ByteBuf bytes) {
+    private void tryWriteToSocket(ByteBuf replyBuffer) {
         // The queue is null once the channel is closed. The socket's descriptor may then belong to another file.
-        var queued = channel.unsafe().outboundBuffer();
-        if (socket == null || queued == null || queued.totalPendingWriteBytes() > 0 || !bytes.hasMemoryAddress()) {
+        var outboundBuffer = channel.unsafe().outboundBuffer();
+        if (directWriteSocket == null
+                || outboundBuffer == null
+                || outboundBuffer.totalPendingWriteBytes() > 0
+                || !replyBuffer.hasMemoryAddress()) {
             return;
         }
         try {
-            bytes.skipBytes(socket.sendAddress(bytes.memoryAddress(), bytes.readerIndex(), bytes.writerIndex()));
+            replyBuffer.skipBytes(directWriteSocket.sendAddress(
+                    replyBuffer.memoryAddress(), replyBuffer.readerIndex(), replyBuffer.writerIndex()));
         } catch (IOException reportedByNetty) {
             // Netty's own write fails as well, and closes the connection.
         }

@@ -24,8 +24,8 @@ public final class StatsSection implements InfoSection {
     private final Counters counters;
     private final Sessions sessions;
     private final AclLog aclLog;
-    private final Channels channels;
-    private final @Nullable Tracking tracking;
+    private final Channels pubSubChannels;
+    private final @Nullable Tracking clientTracking;
     private final Supplier<Synchronizations> currentSyncCounts;
     private final Supplier<Defragmenter.Statistics> defragStatistics;
     private volatile Synchronizations syncCountsAtReset = new Synchronizations(0, 0, 0);
@@ -42,12 +42,12 @@ public final class StatsSection implements InfoSection {
     public record Synchronizations(long fullSyncs, long partialSyncs, long refusedPartialSyncs) {}
 
     /// For a process without keys.
-    public StatsSection(Counters counters, Sessions sessions, AclLog aclLog, Channels channels) {
+    public StatsSection(Counters counters, Sessions sessions, AclLog aclLog, Channels pubSubChannels) {
         this(
                 counters,
                 sessions,
                 aclLog,
-                channels,
+                pubSubChannels,
                 null,
                 () -> new Synchronizations(0, 0, 0),
                 () -> Defragmenter.Statistics.NONE);
@@ -57,16 +57,16 @@ public final class StatsSection implements InfoSection {
             Counters counters,
             Sessions sessions,
             AclLog aclLog,
-            Channels channels,
-            @Nullable Tracking tracking,
+            Channels pubSubChannels,
+            @Nullable Tracking clientTracking,
             Supplier<Synchronizations> currentSyncCounts,
             Supplier<Defragmenter.Statistics> defragStatistics) {
         this.defragStatistics = defragStatistics;
         this.counters = counters;
         this.sessions = sessions;
         this.aclLog = aclLog;
-        this.channels = channels;
-        this.tracking = tracking;
+        this.pubSubChannels = pubSubChannels;
+        this.clientTracking = clientTracking;
         this.currentSyncCounts = currentSyncCounts;
         counters.addResetListener(() -> {
             sessions.resetCounts();
@@ -90,14 +90,15 @@ public final class StatsSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
-        var now = currentSyncCounts.get();
-        var before = syncCountsAtReset;
-        var synchronizations = new Synchronizations(
-                now.fullSyncs() - before.fullSyncs(),
-                now.partialSyncs() - before.partialSyncs(),
-                now.refusedPartialSyncs() - before.refusedPartialSyncs());
-        to.addField("total_connections_received", sessions.acceptedConnectionCount())
+    public void writeFields(InfoLines infoLines) {
+        var totalSyncCounts = currentSyncCounts.get();
+        var baselineSyncCounts = syncCountsAtReset;
+        var syncsSinceReset = new Synchronizations(
+                totalSyncCounts.fullSyncs() - baselineSyncCounts.fullSyncs(),
+                totalSyncCounts.partialSyncs() - baselineSyncCounts.partialSyncs(),
+                totalSyncCounts.refusedPartialSyncs() - baselineSyncCounts.refusedPartialSyncs());
+        infoLines
+                .addField("total_connections_received", sessions.acceptedConnectionCount())
                 .addField("total_commands_processed", counters.sumOverEventLoops(loop -> loop.processedCommands))
                 .addField("instantaneous_ops_per_sec", commandRate.ratePerSecond())
                 .addField("total_net_input_bytes", sessions.bytesReceived())
@@ -109,9 +110,9 @@ public final class StatsSection implements InfoSection {
                 .addField("instantaneous_input_repl_kbps", 0, 2)
                 .addField("instantaneous_output_repl_kbps", 0, 2)
                 .addField("rejected_connections", sessions.rejectedConnectionCount())
-                .addField("sync_full", synchronizations.fullSyncs())
-                .addField("sync_partial_ok", synchronizations.partialSyncs())
-                .addField("sync_partial_err", synchronizations.refusedPartialSyncs())
+                .addField("sync_full", syncsSinceReset.fullSyncs())
+                .addField("sync_partial_ok", syncsSinceReset.partialSyncs())
+                .addField("sync_partial_err", syncsSinceReset.refusedPartialSyncs())
                 .addField("expired_keys", counters.expiredKeys.sum())
                 .addField("expired_subkeys", counters.expiredHashFields.sum())
                 .addField("expired_stale_perc", 0, 2)
@@ -126,30 +127,35 @@ public final class StatsSection implements InfoSection {
                 .addField("current_eviction_exceeded_time", 0)
                 .addField("keyspace_hits", counters.sumOverEventLoops(loop -> loop.keyspaceHits))
                 .addField("keyspace_misses", counters.sumOverEventLoops(loop -> loop.keyspaceMisses))
-                .addField("pubsub_channels", channels.channelCount())
-                .addField("pubsub_patterns", channels.patternCount())
-                .addField("pubsubshard_channels", channels.shardChannelCount())
+                .addField("pubsub_channels", pubSubChannels.channelCount())
+                .addField("pubsub_patterns", pubSubChannels.patternCount())
+                .addField("pubsubshard_channels", pubSubChannels.shardChannelCount())
                 .addField("latest_fork_usec", 0)
                 .addField("total_forks", 0);
         for (var name : ALWAYS_ZERO_FIELDS) {
-            to.addField(name, 0);
+            infoLines.addField(name, 0);
         }
-        var defrag = defragStatistics.get();
-        to.addField("active_defrag_hits", defrag.blocksMoved())
-                .addField("active_defrag_misses", defrag.blocksNotMoved())
-                .addField("active_defrag_key_hits", defrag.keysMoved())
-                .addField("active_defrag_key_misses", defrag.keysNotMoved())
-                .addField("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalDurationNs()))
-                .addField("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.currentRoundDurationNs()));
-        long commandUs = counters.sumOverEventLoops(loop -> loop.commandCounters.totalDurationUs());
-        to.addField("eventloop_cycles", sessions.socketReadCount())
-                .addField("eventloop_duration_sum", commandUs)
-                .addField("eventloop_duration_cmd_sum", commandUs)
+        var defragStats = defragStatistics.get();
+        infoLines
+                .addField("active_defrag_hits", defragStats.blocksMoved())
+                .addField("active_defrag_misses", defragStats.blocksNotMoved())
+                .addField("active_defrag_key_hits", defragStats.keysMoved())
+                .addField("active_defrag_key_misses", defragStats.keysNotMoved())
+                .addField("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defragStats.totalDurationNs()))
+                .addField(
+                        "current_active_defrag_time",
+                        TimeUnit.NANOSECONDS.toMillis(defragStats.currentRoundDurationNs()));
+        long totalCommandDurationUs = counters.sumOverEventLoops(loop -> loop.commandCounters.totalDurationUs());
+        infoLines
+                .addField("eventloop_cycles", sessions.socketReadCount())
+                .addField("eventloop_duration_sum", totalCommandDurationUs)
+                .addField("eventloop_duration_cmd_sum", totalCommandDurationUs)
                 .addField("instantaneous_eventloop_cycles_per_sec", socketReadRate.ratePerSecond())
                 .addField("instantaneous_eventloop_duration_usec", 0);
-        to.addField("tracking_total_keys", tracking == null ? 0 : tracking.trackedKeyCount())
-                .addField("tracking_total_items", tracking == null ? 0 : tracking.keySessionPairCount())
-                .addField("tracking_total_prefixes", tracking == null ? 0 : tracking.prefixCount())
+        infoLines
+                .addField("tracking_total_keys", clientTracking == null ? 0 : clientTracking.trackedKeyCount())
+                .addField("tracking_total_items", clientTracking == null ? 0 : clientTracking.keySessionPairCount())
+                .addField("tracking_total_prefixes", clientTracking == null ? 0 : clientTracking.prefixCount())
                 .addField("unexpected_error_replies", 0)
                 .addField("total_error_replies", counters.totalErrorCount())
                 .addField("dump_payload_sanitizations", 0)

@@ -14,7 +14,7 @@ import io.netty.channel.ChannelPromise;
 /// 400 KB of heap.
 final class TicketFlush extends ChannelOutboundHandlerAdapter {
     /// Two tickets, each with the longest chain of certificates that a client may have.
-    private static final int TICKETS_BYTES_MAX = 36 << 10;
+    private static final int SESSION_TICKETS_BYTES_MAX = 36 << 10;
 
     /// BoringSSL sends nothing for an empty write.
     @Override
@@ -29,19 +29,19 @@ final class TicketFlush extends ChannelOutboundHandlerAdapter {
 
     private static void flushWithLargeBuffers(ChannelHandlerContext context) {
         var config = context.channel().config();
-        var large = new LargeBuffers(config.getAllocator());
-        config.setAllocator(large);
+        var largeBufferAllocator = new LargeBuffers(config.getAllocator());
+        config.setAllocator(largeBufferAllocator);
         try {
             context.flush();
         } finally {
-            config.setAllocator(large.delegate);
-            large.bytesMin = 0; // a listener of the write may have kept it
+            config.setAllocator(largeBufferAllocator.delegate);
+            largeBufferAllocator.bufferBytesMin = 0; // a listener of the write may have kept it
         }
     }
 
     private static final class LargeBuffers extends AbstractByteBufAllocator {
         final ByteBufAllocator delegate;
-        volatile int bytesMin = TICKETS_BYTES_MAX;
+        volatile int bufferBytesMin = SESSION_TICKETS_BYTES_MAX;
 
         LargeBuffers(ByteBufAllocator delegate) {
             super(/* preferDirect= */ true);
@@ -49,13 +49,13 @@ final class TicketFlush extends ChannelOutboundHandlerAdapter {
         }
 
         @Override
-        protected ByteBuf newDirectBuffer(int bytes, int bytesMax) {
-            return delegate.directBuffer(Math.clamp(bytesMin, bytes, bytesMax), bytesMax);
+        protected ByteBuf newDirectBuffer(int initialCapacity, int bytesMax) {
+            return delegate.directBuffer(Math.clamp(bufferBytesMin, initialCapacity, bytesMax), bytesMax);
         }
 
         @Override
-        protected ByteBuf newHeapBuffer(int bytes, int bytesMax) {
-            return delegate.heapBuffer(bytes, bytesMax);
+        protected ByteBuf newHeapBuffer(int initialCapacity, int bytesMax) {
+            return delegate.heapBuffer(initialCapacity, bytesMax);
         }
 
         @Override

@@ -57,36 +57,36 @@ final class TlsHandshakes {
     private static final int JDK_ENGINE_HEAP_BYTES = 64 << 10;
 
     /// Enough for a ClientHello and a chain of the largest sizes that the engines accept.
-    private static final int RECEIVED_BYTES_MAX = 64 << 10;
+    private static final int HANDSHAKE_INPUT_BYTES_MAX = 64 << 10;
 
     /// Enough for the first message of a client.
-    private static final int FIRST_MESSAGE_BYTES_MAX = 2 << 10;
+    private static final int TYPICAL_CLIENT_HELLO_BYTES_MAX = 2 << 10;
 
     /// Enough for a client's certificate with those of two authorities.
     private static final int SMALL_CERT_CHAIN_BYTES_MAX = 5 << 10;
 
     /// So many handshakes, and so many sessions, need no room under the ceiling: for peers and operators.
-    static final int ALWAYS_ADMITTED_COUNT = 32;
+    static final int CONNECTIONS_ALWAYS_ADMITTED = 32;
 
     /// A session can grow to about 50 KiB of native memory with an incomplete record. This limit keeps all of them
     /// within a quarter of a container, and is above 10,000 with the default heap.
-    private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
+    private static final long TLS_SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
 
     /// The margin above the ceiling has room for incomplete records of so many sessions.
-    static final int SESSIONS_WHEN_EXHAUSTED_MAX = 256;
+    static final int TLS_SESSIONS_AT_LOW_MEMORY_MAX = 256;
 
     /// Clients cannot write the process this far above the ceiling, so its JVM has grown.
-    private static final long CEILING_EXCESS_BYTES_MAX = 10 << 20;
+    private static final long BYTES_OVER_MEMORY_CEILING_MAX = 10 << 20;
 
     private static final long PEER_UPGRADE_TIMEOUT_MS = 500;
 
     private final TlsContext tlsContext;
     private final ServerLimits limits;
-    private final Sessions sessions;
-    private final BiConsumer<Channel, User> serveClient;
-    private final MemoryCeiling ceiling;
-    private final HeapAccount heapAccount = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 2);
-    private final AtomicInteger sessionCount = new AtomicInteger();
+    private final Sessions clientSessions;
+    private final BiConsumer<Channel, User> onHandshakeSucceeded;
+    private final MemoryCeiling memoryCeiling;
+    private final HeapAccount handshakeHeapAccount = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 2);
+    private final AtomicInteger tlsSessionCount = new AtomicInteger();
     private final FailedHandshakes failedHandshakes = new FailedHandshakes();
     private final Map<EventLoop, ClientHelloQueue> helloQueueByLoop = new ConcurrentHashMap<>();
 
@@ -98,48 +98,49 @@ final class TlsHandshakes {
     @GuardedBy("this")
     private final SequencedSet<Channel> establishedChannels = new LinkedHashSet<>();
 
-    /// @param serveClient starts serving a connection as a client of the given user; called on the connection's
-    ///     event loop
+    /// @param onHandshakeSucceeded starts serving a connection as a client of the given user; called on the
+    ///     connection's event loop
     TlsHandshakes(
             TlsContext tlsContext,
             ServerLimits limits,
-            Sessions sessions,
-            MemoryCeiling ceiling,
-            BiConsumer<Channel, User> serveClient) {
+            Sessions clientSessions,
+            MemoryCeiling memoryCeiling,
+            BiConsumer<Channel, User> onHandshakeSucceeded) {
         this.tlsContext = tlsContext;
         this.limits = limits;
-        this.sessions = sessions;
-        this.ceiling = ceiling;
-        this.serveClient = serveClient;
+        this.clientSessions = clientSessions;
+        this.memoryCeiling = memoryCeiling;
+        this.onHandshakeSucceeded = onHandshakeSucceeded;
     }
 
     void startHandshake(Channel channel) {
         var sslHandler = tlsContext.newServerSslHandler(channel.alloc());
-        boolean isNative = usesNativeEngine(sslHandler);
-        int newBytes = handshakeHeapBytes(isNative, 0);
-        for (var displaced = evictPendingHandshakeIfFull(newBytes);
-                displaced != null;
-                displaced = evictPendingHandshakeIfFull(newBytes)) {
-            reject(displaced);
+        boolean isNativeEngine = usesNativeEngine(sslHandler);
+        int initialHeapBytes = handshakeHeapBytes(isNativeEngine, 0);
+        for (var evictedChannel = evictPendingHandshakeIfFull(initialHeapBytes);
+                evictedChannel != null;
+                evictedChannel = evictPendingHandshakeIfFull(initialHeapBytes)) {
+            rejectConnection(evictedChannel);
         }
-        addPendingHandshake(channel, newBytes);
+        addPendingHandshake(channel, initialHeapBytes);
         channel.closeFuture().addListener(closed -> removeClosedChannel(channel));
-        if (!isNative) {
+        if (!isNativeEngine) {
             channel.pipeline().addLast(new KeyUpdateLimit());
         }
-        var limit = new HandshakeLimit(RECEIVED_BYTES_MAX, receivedBytes -> {
-            boolean fits = tryRaiseHeapCharge(channel, handshakeHeapBytes(isNative, receivedBytes));
-            if (!fits) {
-                sessions.countRejectedConnection();
+        var handshakeLimit = new HandshakeLimit(HANDSHAKE_INPUT_BYTES_MAX, receivedBytes -> {
+            boolean fitsInHeap = tryRaiseHeapCharge(channel, handshakeHeapBytes(isNativeEngine, receivedBytes));
+            if (!fitsInHeap) {
+                clientSessions.countRejectedConnection();
             }
-            return fits;
+            return fitsInHeap;
         });
         var helloGate = helloQueueByLoop
                 .computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
-                .newHandler();
-        var records = new IncompleteRecords(this::closeIfMemoryExhausted);
-        channel.pipeline().addLast(limit, helloGate, new ReadBufferRelease(), records, sslHandler);
-        if (isNative) {
+                .newQueueingHandler();
+        var incompleteRecordWatcher = new IncompleteRecords(this::closeIfMemoryExhausted);
+        channel.pipeline()
+                .addLast(handshakeLimit, helloGate, new ReadBufferRelease(), incompleteRecordWatcher, sslHandler);
+        if (isNativeEngine) {
             channel.pipeline().addLast(new TicketFlush());
         }
         channel.pipeline().addLast(new Handshake());
@@ -147,42 +148,46 @@ final class TlsHandshakes {
 
     /// Sessions that were idle while the memory filled may all begin a record now. Peers have their own limits.
     private void closeIfMemoryExhausted(Channel channel) {
-        if (sessionCount.get() > SESSIONS_WHEN_EXHAUSTED_MAX
-                && ceiling.isExhausted()
+        if (tlsSessionCount.get() > TLS_SESSIONS_AT_LOW_MEMORY_MAX
+                && memoryCeiling.isExhausted()
                 && channel.pipeline().get(Http2ConnectionHandler.class) == null) {
-            sessions.budget().countEviction();
+            clientSessions.budget().countEviction();
             channel.close();
         }
     }
 
     /// Closes up to an eighth of the connections, newest first, if the process is far above its ceiling. Even idle ones
     /// hold native memory, which no other limit frees. Called periodically.
-    void closeNewestIfOverCeiling() {
-        if (ceiling.hasRoom(-CEILING_EXCESS_BYTES_MAX)) {
+    void closeNewestIfOverMemoryCeiling() {
+        if (memoryCeiling.hasRoom(-BYTES_OVER_MEMORY_CEILING_MAX)) {
             return;
         }
-        var newest = removeNewestEstablished();
-        if (!newest.isEmpty()) {
-            LOG.log(Level.WARNING, "Closing {0} TLS connections: the process is near its memory limit", newest.size());
+        var newestChannels = removeNewestEstablishedChannels();
+        if (!newestChannels.isEmpty()) {
+            LOG.log(
+                    Level.WARNING,
+                    "Closing {0} TLS connections: the process is near its memory limit",
+                    newestChannels.size());
         }
-        for (var channel : newest) {
-            var encryption = channel.pipeline().context(SslHandler.class);
-            if (encryption != null) {
-                sessions.budget().countEviction();
-                encryption.close(); // gRPC's handler would wait for its calls
+        for (var channel : newestChannels) {
+            var sslContext = channel.pipeline().context(SslHandler.class);
+            if (sslContext != null) {
+                clientSessions.budget().countEviction();
+                sslContext.close(); // gRPC's handler would wait for its calls
             }
         }
     }
 
-    private synchronized List<Channel> removeNewestEstablished() {
-        int count = Math.clamp(
-                (long) establishedChannels.size() - ALWAYS_ADMITTED_COUNT, 0, establishedChannels.size() / 8);
-        var newest = establishedChannels.reversed().stream().limit(count).toList();
-        newest.forEach(establishedChannels::remove);
-        return newest;
+    private synchronized List<Channel> removeNewestEstablishedChannels() {
+        int removalCount = Math.clamp(
+                (long) establishedChannels.size() - CONNECTIONS_ALWAYS_ADMITTED, 0, establishedChannels.size() / 8);
+        var newestChannels =
+                establishedChannels.reversed().stream().limit(removalCount).toList();
+        newestChannels.forEach(establishedChannels::remove);
+        return newestChannels;
     }
 
-    private synchronized void addEstablished(Channel channel) {
+    private synchronized void addEstablishedChannel(Channel channel) {
         if (channel.isOpen()) {
             establishedChannels.add(channel);
         }
@@ -197,38 +202,40 @@ final class TlsHandshakes {
         return sslHandler.engine() instanceof ReferenceCountedOpenSslEngine;
     }
 
-    private static int handshakeHeapBytes(boolean isNative, int receivedBytes) {
-        return isNative
+    private static int handshakeHeapBytes(boolean isNativeEngine, int receivedBytes) {
+        return isNativeEngine
                 ? NATIVE_ENGINE_HEAP_BYTES
                 : JDK_ENGINE_HEAP_BYTES
                         + HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE
-                                * Math.max(0, receivedBytes - FIRST_MESSAGE_BYTES_MAX);
+                                * Math.max(0, receivedBytes - TYPICAL_CLIENT_HELLO_BYTES_MAX);
     }
 
     /// Removes a pending connection; null if there is room for another one that takes this much heap.
-    private synchronized @Nullable Channel evictPendingHandshakeIfFull(int newBytes) {
-        int count = heapBytesByPendingChannel.size();
-        if (count < ALWAYS_ADMITTED_COUNT) {
+    private synchronized @Nullable Channel evictPendingHandshakeIfFull(int newHandshakeHeapBytes) {
+        int pendingHandshakeCount = heapBytesByPendingChannel.size();
+        if (pendingHandshakeCount < CONNECTIONS_ALWAYS_ADMITTED) {
             return null;
         }
-        boolean isFull = count + sessions.count() - SurplusConnections.WAITING_CONNECTIONS_MAX >= limits.clientsMax()
-                || heapAccount.usedBytes() >= heapAccount.bytesMax()
-                || (count + 1L) * HANDSHAKE_NATIVE_BYTES_MAX > ceiling.availableBytes()
-                || !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + newBytes, newBytes);
+        boolean isFull = pendingHandshakeCount + clientSessions.count() - SurplusConnections.WAITING_CONNECTIONS_MAX
+                        >= limits.clientsMax()
+                || handshakeHeapAccount.usedBytes() >= handshakeHeapAccount.bytesMax()
+                || (pendingHandshakeCount + 1L) * HANDSHAKE_NATIVE_BYTES_MAX > memoryCeiling.availableBytes()
+                || !MeasuredHeap.allowsGrowth(
+                        handshakeHeapAccount.usedBytes() + newHandshakeHeapBytes, newHandshakeHeapBytes);
         if (!isFull) {
             return null;
         }
-        var displaced = heapBytesByPendingChannel.keySet().stream()
-                .skip(count / 2)
+        var evictedChannel = heapBytesByPendingChannel.keySet().stream()
+                .skip(pendingHandshakeCount / 2)
                 .findFirst()
                 .orElseThrow();
-        removePendingHandshake(displaced);
-        return displaced;
+        removePendingHandshake(evictedChannel);
+        return evictedChannel;
     }
 
     private synchronized void addPendingHandshake(Channel channel, int heapBytes) {
         heapBytesByPendingChannel.put(channel, heapBytes);
-        heapAccount.forceCharge(heapBytes);
+        handshakeHeapAccount.forceCharge(heapBytes);
     }
 
     /// Charges a handshake that is not complete after a read; returns false if there is no memory for it.
@@ -237,30 +244,30 @@ final class TlsHandshakes {
         if (chargedBytes == null) {
             return true;
         }
-        if (heapBytes > chargedBytes && !heapAccount.tryCharge(heapBytes - chargedBytes)) {
+        if (heapBytes > chargedBytes && !handshakeHeapAccount.tryCharge(heapBytes - chargedBytes)) {
             return false;
         }
         heapBytesByPendingChannel.put(channel, heapBytes);
-        return heapBytesByPendingChannel.size() <= ALWAYS_ADMITTED_COUNT || ceiling.hasRoom(0);
+        return heapBytesByPendingChannel.size() <= CONNECTIONS_ALWAYS_ADMITTED || memoryCeiling.hasRoom(0);
     }
 
     private synchronized void removePendingHandshake(Channel channel) {
         var heapBytes = heapBytesByPendingChannel.remove(channel);
         if (heapBytes != null) {
-            heapAccount.release(heapBytes);
+            handshakeHeapAccount.release(heapBytes);
         }
     }
 
     /// Counts a connection that has completed its handshake; returns false if there is no memory for it.
-    private boolean tryAdmitSession(Channel channel) {
-        int count = sessionCount.get();
-        if (count >= ALWAYS_ADMITTED_COUNT
-                && (count >= SESSIONS_MAX || ceiling.availableBytes() < HANDSHAKE_NATIVE_BYTES_MAX)) {
+    private boolean tryAdmitTlsSession(Channel channel) {
+        int admittedCount = tlsSessionCount.get();
+        if (admittedCount >= CONNECTIONS_ALWAYS_ADMITTED
+                && (admittedCount >= TLS_SESSIONS_MAX || memoryCeiling.availableBytes() < HANDSHAKE_NATIVE_BYTES_MAX)) {
             return false;
         }
         removePendingHandshake(channel);
-        sessionCount.incrementAndGet();
-        channel.closeFuture().addListener(closed -> sessionCount.decrementAndGet());
+        tlsSessionCount.incrementAndGet();
+        channel.closeFuture().addListener(closed -> tlsSessionCount.decrementAndGet());
         return true;
     }
 
@@ -268,14 +275,14 @@ final class TlsHandshakes {
     private void retryAdmissionOrReject(Channel channel) {
         if (channel.pipeline().get(ClientConnection.class) == null) {
             removePendingHandshake(channel);
-        } else if (!tryAdmitSession(channel)) {
-            reject(channel);
+        } else if (!tryAdmitTlsSession(channel)) {
+            rejectConnection(channel);
         }
     }
 
     /// Closes a connection without a reply, as Redis does, because no error can be sent before the handshake.
-    private void reject(Channel channel) {
-        sessions.countRejectedConnection();
+    private void rejectConnection(Channel channel) {
+        clientSessions.countRejectedConnection();
         channel.close();
     }
 
@@ -288,27 +295,27 @@ final class TlsHandshakes {
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
-            if (event instanceof SslHandshakeCompletionEvent handshake) {
-                var encryption = context.pipeline().get(SslHandler.class);
-                if (handshake.isSuccess() && lacksHeapForSession(encryption)) {
-                    encryption.engine().getSession().invalidate();
-                    reject(context.channel());
+            if (event instanceof SslHandshakeCompletionEvent handshakeResult) {
+                var sslHandler = context.pipeline().get(SslHandler.class);
+                if (handshakeResult.isSuccess() && lacksHeapForSession(sslHandler)) {
+                    sslHandler.engine().getSession().invalidate();
+                    rejectConnection(context.channel());
                     HandshakeLimit.freeTlsEngine(context.channel());
-                } else if (handshake.isSuccess()) {
+                } else if (handshakeResult.isSuccess()) {
                     var channel = context.channel();
-                    addEstablished(channel);
-                    if (!tryAdmitSession(channel)) {
-                        var check = context.executor()
+                    addEstablishedChannel(channel);
+                    if (!tryAdmitTlsSession(channel)) {
+                        var admissionRetry = context.executor()
                                 .schedule(
                                         () -> retryAdmissionOrReject(channel),
                                         PEER_UPGRADE_TIMEOUT_MS,
                                         TimeUnit.MILLISECONDS);
-                        channel.closeFuture().addListener(closed -> check.cancel(false));
+                        channel.closeFuture().addListener(closed -> admissionRetry.cancel(false));
                     }
-                    serveClient.accept(channel, certificateUserOrDefault(encryption));
+                    onHandshakeSucceeded.accept(channel, certificateUserOrDefault(sslHandler));
                     context.fireChannelActive();
-                } else if (context.channel().remoteAddress() instanceof InetSocketAddress peer) {
-                    failedHandshakes.log(peer.getAddress(), handshake.cause());
+                } else if (context.channel().remoteAddress() instanceof InetSocketAddress peerAddress) {
+                    failedHandshakes.log(peerAddress.getAddress(), handshakeResult.cause());
                 }
             } else if (!(event instanceof SslCloseCompletionEvent)) {
                 context.fireUserEventTriggered(event);
@@ -322,18 +329,18 @@ final class TlsHandshakes {
         /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size. BoringSSL
         /// keeps only its certificates there.
         private boolean lacksHeapForSession(SslHandler sslHandler) {
-            boolean isSmall =
+            boolean usesLittleHeap =
                     usesNativeEngine(sslHandler) && certificateChainBytes(sslHandler) <= SMALL_CERT_CHAIN_BYTES_MAX;
-            return !isSmall && !MeasuredHeap.hasRoomForClient(0);
+            return !usesLittleHeap && !MeasuredHeap.hasRoomForClient(0);
         }
 
         private static long certificateChainBytes(SslHandler sslHandler) {
             try {
-                long bytes = 0;
+                long chainBytes = 0;
                 for (var certificate : sslHandler.engine().getSession().getPeerCertificates()) {
-                    bytes += certificate.getEncoded().length;
+                    chainBytes += certificate.getEncoded().length;
                 }
-                return bytes;
+                return chainBytes;
             } catch (SSLPeerUnverifiedException | CertificateEncodingException withoutChain) {
                 return 0;
             }
@@ -341,9 +348,9 @@ final class TlsHandshakes {
 
         /// The user that the client's certificate names, otherwise the default one.
         private User certificateUserOrDefault(SslHandler sslHandler) {
-            var name = TlsHandshakes.this.tlsContext.certifiedUserNameOf(
+            var userName = TlsHandshakes.this.tlsContext.certifiedUserNameOf(
                     sslHandler.engine().getSession());
-            var user = name == null ? null : limits.findCertificateUser(name);
+            var user = userName == null ? null : limits.findCertificateUser(userName);
             return user == null ? limits.defaultUser() : user;
         }
 
@@ -358,10 +365,10 @@ final class TlsHandshakes {
         /// does not read.
         @Override
         public void close(ChannelHandlerContext context, ChannelPromise promise) {
-            var beforeEncryption = context.pipeline().context(SslHandler.class);
-            if (beforeEncryption != null) { // null if the channel has just been closed
-                ((SslHandler) beforeEncryption.handler()).closeOutbound();
-                beforeEncryption.close(promise);
+            var sslContext = context.pipeline().context(SslHandler.class);
+            if (sslContext != null) { // null if the channel has just been closed
+                ((SslHandler) sslContext.handler()).closeOutbound();
+                sslContext.close(promise);
             } else {
                 context.close(promise);
             }

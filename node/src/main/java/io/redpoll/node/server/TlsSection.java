@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /// INFO tls: when the certificates expire, as in Valkey 9.1.
 public final class TlsSection implements InfoSection {
-    private final TlsContext tls;
+    private final TlsContext tlsContext;
     private final Clock clock;
 
-    public TlsSection(TlsContext tls, Clock clock) {
-        this.tls = tls;
+    public TlsSection(TlsContext tlsContext, Clock clock) {
+        this.tlsContext = tlsContext;
         this.clock = clock;
     }
 
@@ -26,14 +26,25 @@ public final class TlsSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
+    public void writeFields(InfoLines infoLines) {
         long nowMs = clock.nowMs();
-        var all = tls.certificatesOrNull();
+        var certificates = tlsContext.certificatesOrNull();
         writeCertificateFields(
-                "server", all == null ? null : all.serverIdentity().chain().getFirst(), nowMs, to);
+                "server",
+                certificates == null
+                        ? null
+                        : certificates.serverIdentity().chain().getFirst(),
+                nowMs,
+                infoLines);
         writeCertificateFields(
-                "client", all == null ? null : all.clientIdentity().chain().getFirst(), nowMs, to);
-        writeCertificateFields("ca", all == null ? null : firstToExpire(all.authorities()), nowMs, to);
+                "client",
+                certificates == null
+                        ? null
+                        : certificates.clientIdentity().chain().getFirst(),
+                nowMs,
+                infoLines);
+        writeCertificateFields(
+                "ca", certificates == null ? null : firstToExpire(certificates.authorities()), nowMs, infoLines);
     }
 
     /// The certificate that expires first; null if the list is empty.
@@ -44,14 +55,14 @@ public final class TlsSection implements InfoSection {
     }
 
     private static void writeCertificateFields(
-            String name, @Nullable X509Certificate certificate, long nowMs, InfoLines to) {
-        to.addField(
-                "tls_" + name + "_cert_serial",
+            String certificateRole, @Nullable X509Certificate certificate, long nowMs, InfoLines infoLines) {
+        infoLines.addField(
+                "tls_" + certificateRole + "_cert_serial",
                 certificate == null
                         ? "none"
                         : Ascii.toUpperCase(certificate.getSerialNumber().toString(16)));
-        to.addField(
-                "tls_" + name + "_cert_expires_in_seconds",
+        infoLines.addField(
+                "tls_" + certificateRole + "_cert_expires_in_seconds",
                 certificate == null ? 0 : (certificate.getNotAfter().toInstant().toEpochMilli() - nowMs) / 1000);
     }
 }

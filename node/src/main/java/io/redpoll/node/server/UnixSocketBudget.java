@@ -28,36 +28,37 @@ final class UnixSocketBudget {
     static final int BYTES_PER_CONNECTION = 4 * SEND_BUFFER_BYTES;
 
     /// How many closed connections are checked for each new one.
-    private static final int CHECKS_PER_ADMISSION_MAX = 8;
+    private static final int DRAIN_CHECKS_PER_ADMISSION_MAX = 8;
 
     /// Connections, also closed ones, may have this fraction of the descriptors as their second ones.
-    private static final int DESCRIPTOR_SHARE_DIVISOR = 3;
+    private static final int DESCRIPTOR_LIMIT_PER_CONNECTION = 3;
 
     /// The buffers may take this fraction of a memory limit.
-    private static final int MEMORY_SHARE_DIVISOR = 16;
+    private static final int PROCESS_MEMORY_TO_BUDGET_RATIO = 16;
 
     /// Closed connections outlast their server, which a sentinel replaces when it leaves a cluster.
     static final UnixSocketBudget PROCESS_WIDE = new UnixSocketBudget(
-            MemoryCeiling.MEMORY_LIMIT_BYTES / MEMORY_SHARE_DIVISOR,
+            MemoryCeiling.MEMORY_LIMIT_BYTES / PROCESS_MEMORY_TO_BUDGET_RATIO,
             AcceptedSockets.descriptorLimit(FileDescriptors.OPEN_FILES_MAX));
 
-    private final long bytesMax;
+    private final long kernelBufferBytesMax;
     private final long descriptorLimit;
 
     @GuardedBy("this")
-    private long usedBytes;
+    private long usedKernelBufferBytes;
 
     /// The second descriptors of closed connections whose clients have unread replies.
     @GuardedBy("this")
     private final Queue<Socket> closedWithUnreadReplies = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private boolean isCheckScheduled;
+    private boolean isDrainCheckScheduled;
 
     /// @param descriptorLimit see [AcceptedSockets#descriptorLimit(long)]
-    UnixSocketBudget(long bytesMax, long descriptorLimit) {
-        long connectionsMax = Math.min(bytesMax / BYTES_PER_CONNECTION, descriptorLimit / DESCRIPTOR_SHARE_DIVISOR);
-        this.bytesMax = connectionsMax * BYTES_PER_CONNECTION;
+    UnixSocketBudget(long kernelBufferBytesMax, long descriptorLimit) {
+        long connectionsMax = Math.min(
+                kernelBufferBytesMax / BYTES_PER_CONNECTION, descriptorLimit / DESCRIPTOR_LIMIT_PER_CONNECTION);
+        this.kernelBufferBytesMax = connectionsMax * BYTES_PER_CONNECTION;
         this.descriptorLimit = descriptorLimit;
     }
 
@@ -65,69 +66,69 @@ final class UnixSocketBudget {
     ///
     /// @return false if there is no memory or no descriptor for it
     synchronized boolean tryAdmit(UnixChannel channel) {
-        releaseDrainedSockets(CHECKS_PER_ADMISSION_MAX);
-        if (usedBytes + BYTES_PER_CONNECTION > bytesMax) {
+        releaseDrainedSockets(DRAIN_CHECKS_PER_ADMISSION_MAX);
+        if (usedKernelBufferBytes + BYTES_PER_CONNECTION > kernelBufferBytesMax) {
             return false;
         }
         channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
-        var duplicate = SocketDuplicate.of(channel);
-        if (duplicate == null) {
+        var duplicateSocket = SocketDuplicate.of(channel);
+        if (duplicateSocket == null) {
             return false;
         }
         addUsedBytes(BYTES_PER_CONNECTION);
-        if (duplicate.intValue() >= descriptorLimit) {
-            release(duplicate);
+        if (duplicateSocket.intValue() >= descriptorLimit) {
+            closeAndReleaseBudget(duplicateSocket);
             return false;
         }
-        channel.closeFuture().addListener(_ -> onClosed(duplicate));
+        channel.closeFuture().addListener(_ -> onClosed(duplicateSocket));
         return true;
     }
 
-    private synchronized void onClosed(Socket duplicate) {
+    private synchronized void onClosed(Socket duplicateSocket) {
         try {
-            duplicate.shutdown(); // the client would not notice the end otherwise
+            duplicateSocket.shutdown(); // the client would not notice the end otherwise
         } catch (IOException alreadyClosed) {
             // The client has left.
         }
-        releaseIfDrained(duplicate);
+        releaseIfDrained(duplicateSocket);
     }
 
     /// The closed connections may have the descriptors that a new one would need.
     private synchronized void checkClosedSockets() {
-        isCheckScheduled = false;
+        isDrainCheckScheduled = false;
         releaseDrainedSockets(closedWithUnreadReplies.size());
     }
 
     @GuardedBy("this")
-    private void releaseDrainedSockets(int countMax) {
-        for (int left = Math.min(countMax, closedWithUnreadReplies.size()); left > 0; left--) {
+    private void releaseDrainedSockets(int socketsToCheckMax) {
+        for (int left = Math.min(socketsToCheckMax, closedWithUnreadReplies.size()); left > 0; left--) {
             releaseIfDrained(closedWithUnreadReplies.remove());
         }
     }
 
     @GuardedBy("this")
-    private void releaseIfDrained(Socket duplicate) {
-        if (SocketBuffers.bytesUnreadByPeer(duplicate) > 0) {
-            closedWithUnreadReplies.add(duplicate);
-            if (!isCheckScheduled) {
-                isCheckScheduled = true;
+    private void releaseIfDrained(Socket duplicateSocket) {
+        if (SocketBuffers.bytesUnreadByPeer(duplicateSocket) > 0) {
+            closedWithUnreadReplies.add(duplicateSocket);
+            if (!isDrainCheckScheduled) {
+                isDrainCheckScheduled = true;
                 CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread)
                         .execute(this::checkClosedSockets);
             }
         } else {
-            release(duplicate);
+            closeAndReleaseBudget(duplicateSocket);
         }
     }
 
     @GuardedBy("this")
-    private void release(Socket duplicate) {
+    private void closeAndReleaseBudget(Socket duplicateSocket) {
         addUsedBytes(-BYTES_PER_CONNECTION);
-        SocketDuplicate.close(duplicate);
+        SocketDuplicate.close(duplicateSocket);
     }
 
     @GuardedBy("this")
     private void addUsedBytes(long bytes) {
-        usedBytes += bytes;
+        usedKernelBufferBytes += bytes;
         MemoryCeiling.addKernelBytes(bytes);
     }
 }

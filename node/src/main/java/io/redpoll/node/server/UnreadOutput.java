@@ -17,13 +17,13 @@ final class UnreadOutput {
     /// Whether the unread output exceeds the limit. Called after each reply and once a second, if there is unread
     /// output.
     ///
-    /// @param bytes the number of bytes that the client has not read
+    /// @param unreadBytes the number of bytes that the client has not read
     /// @param nowNs the current time of the monotonic clock
-    boolean exceedsLimit(long bytes, OutputLimits.Limit limit, long nowNs) {
-        if (limit.hardLimitBytes() > 0 && bytes > limit.hardLimitBytes()) {
+    boolean exceedsLimit(long unreadBytes, OutputLimits.Limit limit, long nowNs) {
+        if (limit.hardLimitBytes() > 0 && unreadBytes > limit.hardLimitBytes()) {
             return true;
         }
-        if (limit.softLimitBytes() == 0 || bytes <= limit.softLimitBytes()) {
+        if (limit.softLimitBytes() == 0 || unreadBytes <= limit.softLimitBytes()) {
             reset();
             return false;
         }

@@ -56,17 +56,17 @@ public final class UpgradeCommands implements Family {
         if (session.subscriptions().isSubscriber() || session.subscriptions().isMonitor() || session.isReplica()) {
             throw CommandException.error("UPGRADE is not allowed after SUBSCRIBE, MONITOR or PSYNC");
         }
-        var peer = peerRights.toPeerUser(user);
-        if (!peerServer.isBelowConnectionLimitFor(peer)) {
+        var peerUser = peerRights.toPeerUser(user);
+        if (!peerServer.isBelowConnectionLimitFor(peerUser)) {
             throw CommandException.error("max number of peers reached");
         }
-        boolean isStream = call.count() > 1;
-        if (call.count() > 2 || (isStream && !call.at(1).is("REPLICATION"))) {
+        boolean isReplicationStream = call.count() > 1;
+        if (call.count() > 2 || (isReplicationStream && !call.at(1).is("REPLICATION"))) {
             throw CommandException.SYNTAX;
         }
-        boolean mayStayOnClientLoop = isStream && peer.hasRight(Right.REPLICATION);
-        connection.handOverChannel(channel ->
-                peerServer.acceptUpgradedConnection(channel, peer, mayStayOnClientLoop && hasSingleEventLoop(channel)));
+        boolean mayStayOnClientLoop = isReplicationStream && peerUser.hasRight(Right.REPLICATION);
+        connection.handOverChannel(channel -> peerServer.acceptUpgradedConnection(
+                channel, peerUser, mayStayOnClientLoop && hasSingleEventLoop(channel)));
     }
 
     /// If one event loop runs all writes, it also sends them to the replicas. If there are several, none of them may

@@ -34,7 +34,7 @@ public final class UserAccounts implements AutoCloseable {
     private final Users users;
     private final @Nullable AclFile aclFile;
 
-    /// Creates the default user; [#load(CommandTable)] adds the others.
+    /// Creates the default user; [#loadUsers(CommandTable)] adds the others.
     ///
     /// @param directory the directory against which relative file names are resolved
     public UserAccounts(Config config, Path directory, Clock clock) throws IOException {
@@ -66,7 +66,7 @@ public final class UserAccounts implements AutoCloseable {
     /// Creates the object through which ACL commands and the cluster change users. From now on `requirepass` can
     /// change, and CONFIG REWRITE writes the users.
     public UserChanges newUserChanges(Sessions sessions, Channels channels, UserChanges.Cluster cluster) {
-        var changes = new UserChanges(
+        var userChanges = new UserChanges(
                 users,
                 aclFile,
                 sessions,
@@ -74,14 +74,14 @@ public final class UserAccounts implements AutoCloseable {
                         (session, name, isPattern) -> session.user() != user || user.maySubscribe(name, isPattern)),
                 this::storeUsersInConfig,
                 cluster);
-        config.subscribe(SecurityConfig::of, new PasswordChange(changes));
+        config.subscribe(SecurityConfig::of, new PasswordChange(userChanges));
         // A `user` line with the former password would override `requirepass`.
         config.addBeforeRewriteTask(() -> {
             if (!AclConfig.of(config).userRuleLines().isEmpty()) {
                 storeUsersInConfig();
             }
         });
-        return changes;
+        return userChanges;
     }
 
     /// Stores the current users in the configuration for CONFIG REWRITE, unless they are kept in `aclfile`.
@@ -94,16 +94,16 @@ public final class UserAccounts implements AutoCloseable {
     /// Reads the users from `aclfile` or from the `user` directives.
     ///
     /// @throws IOException if the configured users are invalid
-    public void load(CommandTable table) throws IOException {
-        var lines = AclConfig.of(config).userRuleLines();
-        if (aclFile != null && !lines.isEmpty()) {
+    public void loadUsers(CommandTable commandTable) throws IOException {
+        var configuredUserLines = AclConfig.of(config).userRuleLines();
+        if (aclFile != null && !configuredUserLines.isEmpty()) {
             throw new IOException("Both aclfile and user directives are set. Keep the users in one of the two places.");
         }
         try {
             if (aclFile != null) {
-                users.replaceAll(aclFile.readUserLines(), table);
-            } else if (!lines.isEmpty()) {
-                users.replaceAll(Users.toLatin1Lines(lines), table);
+                users.replaceAll(aclFile.readUserLines(), commandTable);
+            } else if (!configuredUserLines.isEmpty()) {
+                users.replaceAll(Users.toLatin1Lines(configuredUserLines), commandTable);
                 if (!configDefinesDefaultUser()) {
                     users.setDefaultPasswords(SecurityConfig.of(config).passwords());
                 }
@@ -111,17 +111,19 @@ public final class UserAccounts implements AutoCloseable {
         } catch (CommandException e) {
             throw new IOException("Cannot load the users: " + e.messageWithoutCode(), e);
         }
-        config.addRewriteCheck(next -> requireUsersValidAtRestart(AclConfig.of(next), table));
+        config.addRewriteCheck(next -> requireUsersValidAtRestart(AclConfig.of(next), commandTable));
     }
 
     /// A client cannot change the lines of users that are defined elsewhere, but it can change how they are read.
-    private void requireUsersValidAtRestart(AclConfig next, CommandTable table) throws ConfigException, IOException {
-        if (!next.allowsAllChannelsByDefault()) {
+    private void requireUsersValidAtRestart(AclConfig rewrittenConfig, CommandTable commandTable)
+            throws ConfigException, IOException {
+        if (!rewrittenConfig.allowsAllChannelsByDefault()) {
             return;
         }
         try {
             users.requireValidWithAllChannels(
-                    aclFile == null ? Users.toLatin1Lines(next.userRuleLines()) : aclFile.readUserLines(), table);
+                    aclFile == null ? Users.toLatin1Lines(rewrittenConfig.userRuleLines()) : aclFile.readUserLines(),
+                    commandTable);
         } catch (CommandException e) {
             throw ConfigRewrite.wouldNotStartError(e.messageWithoutCode());
         }
@@ -136,21 +138,24 @@ public final class UserAccounts implements AutoCloseable {
     /// Combines the loaded users with those that the node's cluster has agreed on.
     ///
     /// @param directory belongs to this node alone
-    public void joinCluster(UserChanges changes, ClusterUsers clusterUsers, Path directory, CommandTable table)
+    public void joinCluster(
+            UserChanges userChanges, ClusterUsers clusterUsers, Path directory, CommandTable commandTable)
             throws IOException {
-        boolean describesDefault =
+        boolean isDefaultUserConfigured =
                 configDefinesDefaultUser(); // before the cluster's users are noted in the configuration
-        changes.loadInitialUsers(clusterUsers, new ConfiguredUsers(directory, users, describesDefault), table);
-        if (changes.areUsersClusterManaged()
-                && !describesDefault
+        userChanges.loadInitialUsers(
+                clusterUsers, new ConfiguredUsers(directory, users, isDefaultUserConfigured), commandTable);
+        if (userChanges.areUsersClusterManaged()
+                && !isDefaultUserConfigured
                 && !users.defaultUserAccepts(SecurityConfig.of(config).passwords())) {
             LOG.warning("requirepass has no effect, because all nodes of this cluster have the same users. To add the"
                     + " password, run ACL SETUSER default >PASSWORD on another node");
         }
         config.addAfterRewriteTask(next -> {
-            var lines = AclConfig.of(next).userRuleLines();
-            if (!lines.isEmpty()) {
-                changes.recordConfiguredUsers(users.validateAndNormalize(Users.toLatin1Lines(lines), table));
+            var configuredUserLines = AclConfig.of(next).userRuleLines();
+            if (!configuredUserLines.isEmpty()) {
+                userChanges.recordConfiguredUsers(
+                        users.validateAndNormalize(Users.toLatin1Lines(configuredUserLines), commandTable));
             }
         });
     }
@@ -163,23 +168,23 @@ public final class UserAccounts implements AutoCloseable {
 
     /// Applies `requirepass`. Its former value cannot undo that, because ACL rules may have set other passwords.
     private final class PasswordChange implements Config.Applier<SecurityConfig> {
-        private final UserChanges changes;
+        private final UserChanges userChanges;
         private Runnable restorePasswords = () -> {};
 
-        PasswordChange(UserChanges changes) {
-            this.changes = changes;
+        PasswordChange(UserChanges userChanges) {
+            this.userChanges = userChanges;
         }
 
         @Override
-        public void apply(SecurityConfig next) throws ConfigException {
-            if (changes.areUsersClusterManaged()) {
+        public void apply(SecurityConfig newConfig) throws ConfigException {
+            if (userChanges.areUsersClusterManaged()) {
                 throw new ConfigException("all nodes of the cluster have the same users, change them with ACL SETUSER");
             }
-            restorePasswords = users.setDefaultPasswords(next.passwords());
+            restorePasswords = users.setDefaultPasswords(newConfig.passwords());
         }
 
         @Override
-        public void undo(SecurityConfig former) {
+        public void undo(SecurityConfig formerConfig) {
             restorePasswords.run();
         }
     }

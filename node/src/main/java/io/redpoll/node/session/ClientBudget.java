@@ -82,7 +82,7 @@ public final class ClientBudget {
     /// The limits for the memory of all clients together; read at each use.
     public interface Limits {
         /// `maxmemory-clients`, which does not apply to clients with CLIENT NO-EVICT; 0 for no limit.
-        default long clientMemoryMax() {
+        default long maxmemoryClientsBytes() {
             return 0;
         }
 
@@ -97,7 +97,7 @@ public final class ClientBudget {
         }
 
         /// The limit for buffer memory, in bytes.
-        default long clientBuffersMax() {
+        default long clientBufferBytesMax() {
             return bufferLimitForDataSize(0);
         }
 
@@ -246,7 +246,7 @@ public final class ClientBudget {
     public boolean tryMakeRoomForReply(Session session, long replyBytes) {
         long bufferBytesWithReply = processBufferBytes() + replyBytes;
 
-        long clientMemoryBytesMax = session.options().isNoEvict() ? 0 : limits.clientMemoryMax();
+        long clientMemoryBytesMax = session.options().isNoEvict() ? 0 : limits.maxmemoryClientsBytes();
         boolean exceedsMaxmemoryClients = clientMemoryBytesMax > 0 && bufferBytesWithReply > clientMemoryBytesMax;
         if ((replyBytes <= SHORT_REPLY_BYTES_MAX || hasRoomForBuffers(replyBytes)) && !exceedsMaxmemoryClients) {
             return true;
@@ -272,7 +272,7 @@ public final class ClientBudget {
 
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
     boolean hasRoomForBuffers(long bytes) {
-        return processBufferBytes() + bytes <= limits.clientBuffersMax()
+        return processBufferBytes() + bytes <= limits.clientBufferBytesMax()
                 && bytes <= MemoryCeiling.PROCESS.unreservedRoomBytes();
     }
 
@@ -280,7 +280,7 @@ public final class ClientBudget {
     /// nothing are not closed for that.
     private long effectiveBufferBytesMax(long usedBytes) {
         var ceiling = MemoryCeiling.PROCESS;
-        long upperLimitBytes = limits.clientBuffersMax();
+        long upperLimitBytes = limits.clientBufferBytesMax();
         long lowerLimitBytes = Math.min(
                 upperLimitBytes, upperLimitBytes / 8 + (long) BASE_HEAP_BYTES_PER_SESSION * sessionsById.size());
         return Math.clamp(
@@ -360,7 +360,7 @@ public final class ClientBudget {
 
     /// Closes the clients that hold most, until the total is below the limit. Called periodically.
     public void enforceLimits() {
-        long clientMemoryBytesMax = limits.clientMemoryMax();
+        long clientMemoryBytesMax = limits.maxmemoryClientsBytes();
         if (clientMemoryBytesMax > 0) {
             evictLargestClients(clientMemoryBytesMax, false);
         }
@@ -400,7 +400,7 @@ public final class ClientBudget {
                 .toList();
         boolean isExhausted = MemoryCeiling.PROCESS.isExhausted();
         // The data may have taken three quarters of the memory for buffers.
-        long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
+        long bytesMax = limits.clientBufferBytesMax() / (isExhausted ? 4 : 1);
         if (processBufferBytes() > bytesMax || (isExhausted && holders.size() > BUFFER_HOLDERS_AT_LOW_MEMORY_MAX)) {
             holders.forEach(this::evict);
         }

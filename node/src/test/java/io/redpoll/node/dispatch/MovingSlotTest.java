@@ -120,7 +120,7 @@ class MovingSlotTest {
         public void begin(Saving saving, boolean now, boolean force, Runnable refused) {}
 
         @Override
-        public boolean abort() {
+        public boolean tryAbort() {
             return false;
         }
     }

@@ -34,7 +34,7 @@ class LongInfoTest {
             info = runs("info")
                     .does("Returns the section.")
                     .since("1.0.0", "O(1)")
-                    .by(new Info(List.of(section))::reply);
+                    .by(new Info(List.of(section))::replyWithRequestedSections);
         }
     }
 

@@ -24,9 +24,9 @@ class MetricsPageTest {
                 page.addCollector(() -> {
                     var scrape = new Scrape();
                     for (int i = 0; i < 1_000_000; i++) {
-                        scrape.add("metric", "A metric.", true, "label", Integer.toString(i));
+                        scrape.addSample("metric", "A metric.", true, "label", Integer.toString(i));
                     }
-                    return scrape.snapshots();
+                    return scrape.toMetricSnapshots();
                 });
                 var refusal = assertThrows(IOException.class, () -> page.createPage(""));
                 assertTrue(refusal.toString().contains("the heap is too full"), refusal.toString());

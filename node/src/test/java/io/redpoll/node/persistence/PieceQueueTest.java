@@ -37,7 +37,7 @@ class PieceQueueTest {
                     queue.add(Unpooled.directBuffer().writeZero(PIECE_BYTES).setInt(0, added++));
                 }
                 while (added - removed > count) {
-                    var piece = queue.remove();
+                    var piece = queue.removeFirstChunk();
                     assertEquals(removed++, piece.getInt(0));
                     piece.release();
                 }

@@ -145,10 +145,10 @@ class RewriterTest {
             assertThrows(IllegalStateException.class, () -> recovery.reloader().rollBackTo(cut));
 
             assertEquals(List.of(), fatalErrors);
-            assertTrue(recovery.missingWrites().hasAny());
-            assertThrows(IOException.class, recovery.missingWrites()::beforeBecomingMaster);
+            assertTrue(recovery.missingWrites().areWritesMissing());
+            assertThrows(IOException.class, recovery.missingWrites()::requireFitToBecomeMaster);
             assertTrue(recovery.appendOnlyFile().isEnabled(), "the next full resynchronization writes a file");
-            assertTrue(new ShutdownRewrite(recovery, rewriter).awaitCompleteFile(false));
+            assertTrue(new ShutdownRewrite(recovery, rewriter).awaitAofWithWholeDataset(false));
         }
         try (var restarted = recovery()) {
             assertEquals(
@@ -186,7 +186,7 @@ class RewriterTest {
     void promotionWaitsForAReload() throws Exception {
         var snapshots = new SnapshotStarter(keyspace, journal.file());
         var promotion = Thread.ofPlatform()
-                .unstarted(() -> snapshots.runJournalChange(() -> journal.beginEpoch(2, "sentinel")));
+                .unstarted(() -> snapshots.runExcludingSnapshotStart(() -> journal.beginEpoch(2, "sentinel")));
         try (var recovery = recovery()) {
             recovery.recoverAtStartup((_, _) -> {});
             write();
@@ -255,9 +255,9 @@ class RewriterTest {
 
             recovery.appendOnlyFile().configure(JournalConfigs.in("/data").build());
             recovery.appendOnlyFile().configure(config());
-            rewriter.requestIfDue();
+            rewriter.requestRewriteIfDue();
 
-            Await.until("the file is valid", recovery.appendOnlyFile()::fileContainsAllData);
+            Await.until("the file is valid", recovery.appendOnlyFile()::isOffOrHasWholeDataset);
         }
     }
 
@@ -270,11 +270,11 @@ class RewriterTest {
             journal.resetTo(1_000, EpochTable.EMPTY);
             var shutdown = new ShutdownRewrite(recovery, rewriter);
             disk.failFiles("base");
-            assertFalse(shutdown.awaitCompleteFile(false));
-            assertTrue(shutdown.awaitCompleteFile(true), "forced");
+            assertFalse(shutdown.awaitAofWithWholeDataset(false));
+            assertTrue(shutdown.awaitAofWithWholeDataset(true), "forced");
             disk.failFiles("");
-            assertTrue(shutdown.awaitCompleteFile(false));
-            assertTrue(recovery.appendOnlyFile().fileContainsAllData());
+            assertTrue(shutdown.awaitAofWithWholeDataset(false));
+            assertTrue(recovery.appendOnlyFile().isOffOrHasWholeDataset());
             Await.until("the position is durable", () -> journal.file().durable() == 1_000);
         }
     }
@@ -287,11 +287,11 @@ class RewriterTest {
             synchronized (disk) { // the first rewrite cannot end meanwhile
                 rewriter.requestRewrite();
                 Await.until("the first rewrite has begun", () -> !rewriter.isRequested());
-                rewriter.requestFreshRewrite();
+                rewriter.requestMandatoryRewrite();
             }
             Await.until("the first rewrite has ended", () -> !rewriter.isRunning());
-            rewriter.requestIfDue();
-            Await.until("the second rewrite has ended", () -> rewriter.completedCount() == 2);
+            rewriter.requestRewriteIfDue();
+            Await.until("the second rewrite has ended", () -> rewriter.successfulRewriteCount() == 2);
         }
     }
 
@@ -301,13 +301,13 @@ class RewriterTest {
                 var rewriter = rewriter(recovery)) {
             recovery.recoverAtStartup((_, _) -> {});
             disk.failFiles("base");
-            rewriter.requestFreshRewrite();
+            rewriter.requestMandatoryRewrite();
             Await.until("it has failed", () -> rewriter.hasLastRewriteFailed() && !rewriter.isRunning());
             disk.failFiles("");
 
-            rewriter.requestIfDue();
+            rewriter.requestRewriteIfDue();
 
-            Await.until("it has succeeded", () -> rewriter.completedCount() == 1);
+            Await.until("it has succeeded", () -> rewriter.successfulRewriteCount() == 1);
         }
     }
 
@@ -328,13 +328,13 @@ class RewriterTest {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
             recovery.recoverAtStartup((_, _) -> {});
-            rewriter.requestFreshRewrite();
+            rewriter.requestMandatoryRewrite();
             assertTrue(rewriter.isRateLimited());
-            assertEquals(0, rewriter.completedCount());
+            assertEquals(0, rewriter.successfulRewriteCount());
 
             elapsedNs += MINUTE_NS;
-            rewriter.requestIfDue();
-            Await.until("the files are replaced", () -> rewriter.completedCount() == 1);
+            rewriter.requestRewriteIfDue();
+            Await.until("the files are replaced", () -> rewriter.successfulRewriteCount() == 1);
             assertFalse(rewriter.isRateLimited());
         }
     }
@@ -351,7 +351,7 @@ class RewriterTest {
         write();
         var writer = Objects.requireNonNull(recovery.appendOnlyFile().writer());
         Await.until("a rewrite is due", writer::isRewriteDue);
-        rewriter.requestIfDue();
+        rewriter.requestRewriteIfDue();
         Await.until("it has ended", () -> !rewriter.isRunning() && !writer.isRewriting());
     }
 

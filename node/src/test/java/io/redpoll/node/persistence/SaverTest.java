@@ -68,10 +68,10 @@ class SaverTest {
         write();
         nowMs -= TimeUnit.HOURS.toMillis(1);
         saveIfDue();
-        assertEquals(0, saver.completedCount(), "not due yet");
+        assertEquals(0, saver.successfulSaveCount(), "not due yet");
         elapsedNs += TimeUnit.SECONDS.toNanos(61);
         saveIfDue();
-        assertEquals(1, saver.completedCount());
+        assertEquals(1, saver.successfulSaveCount());
     }
 
     @Test

@@ -128,13 +128,13 @@ class MissingWriteTest {
         TestNode.await("the replica to notice", () -> !b.status().getCaughtUp());
         c.awaitSync(a);
         TestNode.await("the first rewrite to end", () -> !b.rewriter.isRunning());
-        long rewrites = b.rewriter.completedCount();
+        long rewrites = b.rewriter.successfulRewriteCount();
         assertEquals("OK", b.call("REPLICAOF NO ONE"));
         c.replicaOf(b);
         c.call("SELECT 9");
         assertEquals("nil", c.call("GET k"));
 
-        TestNode.await("the write to leave the file", () -> b.rewriter.completedCount() > rewrites);
+        TestNode.await("the write to leave the file", () -> b.rewriter.successfulRewriteCount() > rewrites);
         nodes.stop(b);
         var again = nodes.start("b", portB, "--appendonly", "yes");
         again.call("SELECT 9");

@@ -275,9 +275,9 @@ class ReplicationTest {
                     .toList();
             assertEquals(1, cut.size());
             assertTrue(Files.readString(cut.getFirst()).contains("lost"));
-            assertEquals(cut.getFirst().toString(), old.recovery.reloader().rolledBackWritesFile());
+            assertEquals(cut.getFirst().toString(), old.recovery.reloader().rolledBackWritesPath());
             assertEquals(
-                    old.recovery.reloader().rolledBackWritesFile(), old.status().getUndoneFile());
+                    old.recovery.reloader().rolledBackWritesPath(), old.status().getUndoneFile());
         }
         nodes.stop(old);
         var again = nodes.start("a", portA, AOF);

@@ -75,7 +75,7 @@ class ExtremeSettingsTest {
 
     /// The command line has `bind`, so the next start would try the new port at the former address.
     @Test
-    void rewriteIsRefusedIfOnlySomeListenerChangesWouldPersist(@TempDir Path directory) throws Exception {
+    void configRewriteRefusesToSaveANewPortWithoutItsBindAddress(@TempDir Path directory) throws Exception {
         try (var node = TestServers.start(fileWithCertificate(directory));
                 var client = new RespClient(node.port())) {
             assertEquals("+OK", client.ask("CONFIG SET bind 0.0.0.0"));

@@ -63,7 +63,8 @@ class LoopReadBufferTest {
     void bufferIsFreedWhenItsLoopEnds() throws Exception {
         var allocator = new UnpooledByteBufAllocator(true);
         var loop = new MultiThreadIoEventLoopGroup(1, Thread.ofPlatform().factory(), NioIoHandler.newFactory());
-        loop.submit(() -> new ReusedBuffer(100, 100).lend(allocator).release()).sync();
+        loop.submit(() -> new ReusedBuffer(100, 100).lendEmptyBuffer(allocator).release())
+                .sync();
         assertEquals(100, allocator.metric().usedDirectMemory());
 
         loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
@@ -74,7 +75,7 @@ class LoopReadBufferTest {
     @Test
     void reusedBufferDoesNotKeepTheMemoryOfALargeReply() {
         var allocator = new UnpooledByteBufAllocator(true);
-        var lent = new ReusedBuffer(100, 1_000).lend(allocator).writeInt(7);
+        var lent = new ReusedBuffer(100, 1_000).lendEmptyBuffer(allocator).writeInt(7);
 
         var grown = GrowingBuffers.ensureWritable(lent, 500_000);
 

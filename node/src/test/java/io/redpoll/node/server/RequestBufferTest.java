@@ -12,7 +12,7 @@ class RequestBufferTest {
     void smallRequestDoesNotKeepALargeBuffer() {
         int bytes = 1 << 20;
         var input = new RequestBuffer();
-        input.add(ByteBufAllocator.DEFAULT.directBuffer().writeZero(bytes));
+        input.appendAndTakeOwnership(ByteBufAllocator.DEFAULT.directBuffer().writeZero(bytes));
         input.compact(ByteBufAllocator.DEFAULT);
         long end = Objects.requireNonNull(input.unprocessedInput()).memoryAddress() + bytes;
 

@@ -85,7 +85,7 @@ class TlsHandshakesTest {
 
         channels.forEach(handshakes::startHandshake);
 
-        int half = TlsHandshakes.ALWAYS_ADMITTED_COUNT / 2;
+        int half = TlsHandshakes.CONNECTIONS_ALWAYS_ADMITTED / 2;
         assertEquals(
                 Stream.concat(channels.stream().limit(half), channels.stream().skip(100 - half))
                         .toList(),
@@ -128,7 +128,7 @@ class TlsHandshakesTest {
     private List<EmbeddedChannel> connectMany() throws Exception {
         configure();
         var servers = Stream.generate(EmbeddedChannel::new)
-                .limit(TlsHandshakes.SESSIONS_WHEN_EXHAUSTED_MAX + 10)
+                .limit(TlsHandshakes.TLS_SESSIONS_AT_LOW_MEMORY_MAX + 10)
                 .toList();
         for (var server : servers) {
             handshakes.startHandshake(server);
@@ -142,14 +142,14 @@ class TlsHandshakesTest {
     void newestIdleSessionsAreClosedIfMemoryIsFarAboveTheCeiling() throws Exception {
         var servers = connectMany();
         ceiling.setLimit(() -> FULL_BYTES);
-        handshakes.closeNewestIfOverCeiling();
+        handshakes.closeNewestIfOverMemoryCeiling();
         assertTrue(servers.stream().allMatch(Channel::isOpen));
 
         ceiling.addPromisedBytes(16 << 20);
-        servers.forEach(_ -> handshakes.closeNewestIfOverCeiling());
+        servers.forEach(_ -> handshakes.closeNewestIfOverMemoryCeiling());
 
         assertEquals(
-                servers.subList(0, TlsHandshakes.ALWAYS_ADMITTED_COUNT),
+                servers.subList(0, TlsHandshakes.CONNECTIONS_ALWAYS_ADMITTED),
                 servers.stream().filter(Channel::isOpen).toList());
         servers.forEach(Channel::close);
     }
@@ -176,7 +176,7 @@ class TlsHandshakesTest {
                 .writeByte(0)));
 
         assertEquals(
-                TlsHandshakes.SESSIONS_WHEN_EXHAUSTED_MAX,
+                TlsHandshakes.TLS_SESSIONS_AT_LOW_MEMORY_MAX,
                 servers.stream().filter(Channel::isOpen).count());
         servers.forEach(Channel::close);
     }

@@ -45,12 +45,12 @@ class ClientBudgetTest {
         }
 
         @Override
-        public long clientMemoryMax() {
+        public long maxmemoryClientsBytes() {
             return CONFIGURED_BYTES_MAX;
         }
 
         @Override
-        public long clientBuffersMax() {
+        public long clientBufferBytesMax() {
             return 4 * CONFIGURED_BYTES_MAX;
         }
     });
@@ -147,7 +147,7 @@ class ClientBudgetTest {
     void longMessageIsNotCopiedForAClientThatHasNoRoomForIt() {
         var small = new Sessions(new ClientBudget.Limits() {
             @Override
-            public long clientBuffersMax() {
+            public long clientBufferBytesMax() {
                 return 1 << 20;
             }
         });

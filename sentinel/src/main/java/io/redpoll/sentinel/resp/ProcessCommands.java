@@ -42,7 +42,7 @@ final class ProcessCommands implements Family {
 
     /// Replies with text, a line `name:value` for each fact.
     void info(Call call) {
-        info.reply(call);
+        info.replyWithRequestedSections(call);
     }
 
     final Command role = runs("role", NOSCRIPT, LOADING, STALE, FAST)

@@ -25,34 +25,34 @@ public final class SentinelMetrics implements MultiCollector {
         var scrape = new Scrape();
         var state = plane.group().state();
         var counts = plane.supervisors().failoverCounts();
-        scrape.add(
+        scrape.addSample(
                 "redpoll_map_version",
                 "The version of the cluster map that this sentinel has.",
                 state.map().getVersion());
         var help = "Planned failovers by this sentinel: before a master was stopped, or on request.";
-        scrape.add("redpoll_handovers_total", help, counts.handOverCount(), "result", "done");
-        scrape.add("redpoll_handovers_total", help, counts.failedHandOverCount(), "result", "failed");
-        scrape.add(
+        scrape.addSample("redpoll_handovers_total", help, counts.handOverCount(), "result", "done");
+        scrape.addSample("redpoll_handovers_total", help, counts.failedHandOverCount(), "result", "failed");
+        scrape.addSample(
                 "redis_sentinel_masters",
                 "Masters that are watched.",
                 state.shards().size());
-        scrape.add("redis_sentinel_tilt", "Always 0: there is no tilt mode.", 0);
+        scrape.addSample("redis_sentinel_tilt", "Always 0: there is no tilt mode.", 0);
         var scripts = server.pendingScripts();
         long running = scripts.stream().filter(ScriptQueue.Pending::isRunning).count();
-        scrape.add("redis_sentinel_running_scripts", "Scripts that are running.", running);
-        scrape.add("redis_sentinel_scripts_queue_length", "Scripts that run or wait.", scripts.size());
-        scrape.add("redis_sentinel_simulate_failure_flags", "Always 0.", 0);
+        scrape.addSample("redis_sentinel_running_scripts", "Scripts that are running.", running);
+        scrape.addSample("redis_sentinel_scripts_queue_length", "Scripts that run or wait.", scripts.size());
+        scrape.addSample("redis_sentinel_simulate_failure_flags", "Always 0.", 0);
         for (var shard : state.shards()) {
             addShardMetrics(scrape, shard);
             addMasterMetrics(scrape, shard, state.sentinels().size());
         }
-        return scrape.snapshots();
+        return scrape.toMetricSnapshots();
     }
 
     private void addShardMetrics(Scrape scrape, Shard shard) {
         var labels = new String[] {"shard", shard.name(), "shard_id", shard.id()};
         var master = shard.master();
-        scrape.add(
+        scrape.addSample(
                 "redpoll_shard_has_master",
                 "Whether the master of a shard answers this sentinel, and leads.",
                 Diagnosis.hasActiveMaster(
@@ -60,12 +60,12 @@ public final class SentinelMetrics implements MultiCollector {
                         plane.health().verdictFor(master, shard),
                         plane.health().lastObservation(master)),
                 labels);
-        scrape.add(
+        scrape.addSample(
                 "redpoll_failovers_total",
                 "Failovers by this sentinel after a master had failed.",
                 plane.supervisors().failoverCounts().failoverCount(shard.name()),
                 labels);
-        scrape.add(
+        scrape.addSample(
                 "redpoll_last_failover_timestamp_seconds",
                 "Time of the last such failover, in seconds since 1970; 0 if there was none since the start.",
                 plane.supervisors().failoverCounts().lastFailoverAtMs(shard.name()) / 1_000,
@@ -76,7 +76,7 @@ public final class SentinelMetrics implements MultiCollector {
         var verdict = plane.health().verdictFor(shard.master(), shard);
         var status = verdict.isObjectivelyDown() ? "odown" : verdict.isSubjectivelyDown() ? "sdown" : "ok";
         var address = shard.master().getHost() + ":" + shard.master().getPort();
-        scrape.add(
+        scrape.addSample(
                 "redis_sentinel_master_status",
                 "Whether a master answers.",
                 status.equals("ok"),
@@ -87,7 +87,7 @@ public final class SentinelMetrics implements MultiCollector {
                 "master_status",
                 status);
         var quorum = descriptions.checkQuorum(shard);
-        scrape.add(
+        scrape.addSample(
                 "redis_sentinel_master_ckquorum_status",
                 "Whether enough sentinels answer to replace a master.",
                 quorum.isReached(),
@@ -100,32 +100,33 @@ public final class SentinelMetrics implements MultiCollector {
         long usable = shard.replicas().stream()
                 .filter(replica -> !plane.health().verdictFor(replica, shard).isSubjectivelyDown())
                 .count();
-        scrape.add("redis_sentinel_master_slaves", "Replicas.", shard.replicas().size(), labels);
-        scrape.add("redis_sentinel_master_ok_slaves", "Replicas that answer.", usable, labels);
-        scrape.add("redis_sentinel_master_sentinels", "Sentinels.", Math.max(1, sentinelCount), labels);
-        scrape.add(
+        scrape.addSample(
+                "redis_sentinel_master_slaves", "Replicas.", shard.replicas().size(), labels);
+        scrape.addSample("redis_sentinel_master_ok_slaves", "Replicas that answer.", usable, labels);
+        scrape.addSample("redis_sentinel_master_sentinels", "Sentinels.", Math.max(1, sentinelCount), labels);
+        scrape.addSample(
                 "redis_sentinel_master_ok_sentinels",
                 "Sentinels that answer.",
                 descriptions.usableSentinelCount(shard),
                 labels);
-        scrape.add("redis_sentinel_master_config_epoch", "The epoch of the master.", shard.epoch(), labels);
-        scrape.add(
+        scrape.addSample("redis_sentinel_master_config_epoch", "The epoch of the master.", shard.epoch(), labels);
+        scrape.addSample(
                 "redis_sentinel_master_last_ok_ping_reply_seconds",
                 "Seconds since the master last answered.",
                 plane.health().silenceOf(shard.master()).silentMs() / 1e3,
                 labels);
-        scrape.add("redis_sentinel_master_setting_ckquorum", "quorum", directives.quorum(), labels);
-        scrape.add(
+        scrape.addSample("redis_sentinel_master_setting_ckquorum", "quorum", directives.quorum(), labels);
+        scrape.addSample(
                 "redis_sentinel_master_setting_down_after_milliseconds",
                 "down-after-milliseconds",
                 directives.downAfterMs(),
                 labels);
-        scrape.add(
+        scrape.addSample(
                 "redis_sentinel_master_setting_failover_timeout",
                 "failover-timeout",
                 directives.failoverTimeoutMs(),
                 labels);
-        scrape.add(
+        scrape.addSample(
                 "redis_sentinel_master_setting_parallel_syncs", "parallel-syncs", directives.parallelSyncs(), labels);
     }
 }

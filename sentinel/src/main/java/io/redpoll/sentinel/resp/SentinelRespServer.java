@@ -60,7 +60,7 @@ public final class SentinelRespServer implements AutoCloseable {
 
     private static final HelloInfo HELLO_INFO = new HelloInfo() {
         @Override
-        public String mode() {
+        public String serverMode() {
             return "sentinel";
         }
 
@@ -179,7 +179,7 @@ public final class SentinelRespServer implements AutoCloseable {
             throw new IOException(e.getMessage(), e);
         }
         users.setChangeListener(peerServer::endCallsWithRevokedRights);
-        accounts.load(commands);
+        accounts.loadUsers(commands);
         if (AclConfig.of(directives).aclFile().isEmpty()) {
             var changed = new ChangedUsers(users, config.configRewrite());
             users.setChangeListener(() -> {

@@ -187,7 +187,7 @@ final class PsyncLink implements MasterLink {
                         LOG.log(Level.SEVERE, "Replication from " + master + " has met a bug in Redpoll", e);
                     }
                     masterStreamPosition = RedisPosition.NONE; // the same bytes would fail again
-                    if (localDataset.recovery().missingWrites().hasAny()) {
+                    if (localDataset.recovery().missingWrites().areWritesMissing()) {
                         hasCompleteCopy = false;
                     }
                     warnOnce(ErrorText.of(e));

@@ -177,7 +177,7 @@ final class PsyncReplica implements Replica {
         boolean needsStream = supportsPsync || !handshakeInfo.wantsOnlySnapshot();
         var rdbFile = psyncReplicas
                 .saver()
-                .writeForReplica(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
+                .writeRdbForReplica(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
         if (rdbFile == null) {
             disconnect("the data could not be written: the log says why");
             return false;

@@ -99,7 +99,7 @@ public final class RedisMasters implements AutoCloseable {
         var journal = localDataset.journal();
         boolean isJournalUnchanged = journal.end() == journalEndAtLinkStop
                 && journal.epochHistory().equals(epochsAtLinkStop)
-                && !localDataset.recovery().missingWrites().hasAny();
+                && !localDataset.recovery().missingWrites().areWritesMissing();
         return new PsyncLink(
                 this,
                 dataReplacement,

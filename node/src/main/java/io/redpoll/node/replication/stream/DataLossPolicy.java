@@ -73,7 +73,7 @@ public final class DataLossPolicy {
         }
         Path backupFile;
         try {
-            backupFile = rdbSaver.saveCopy(BACKUP_FILE_PREFIX, isStopped);
+            backupFile = rdbSaver.saveTimestampedCopy(BACKUP_FILE_PREFIX, isStopped);
         } catch (IOException e) {
             refuseReads();
             throw new IOException(

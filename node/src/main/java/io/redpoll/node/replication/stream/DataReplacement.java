@@ -109,7 +109,8 @@ public final class DataReplacement {
     /// Like [#replaceWithLoadedKeyspace], if there is no memory for old and new data together: deletes the old
     /// data before it loads the new.
     ///
-    /// @throws IllegalStateException if the new data cannot be loaded: see [DataReloader#restoreDeletedData()]
+    /// @throws IllegalStateException if the new data cannot be loaded: see
+    ///     [DataReloader#restoreDataFromAofIfPossible()]
     public boolean deleteOldDataThenLoad(
             Keyspace newKeyspace, Runnable resetJournal, Loading loader, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
@@ -126,7 +127,7 @@ public final class DataReplacement {
             } catch (IOException | RuntimeException e) {
                 failure[0] = e;
                 newKeyspace.deleteAll();
-                localDataset.recovery().reloader().restoreDeletedData();
+                localDataset.recovery().reloader().restoreDataFromAofIfPossible();
                 keyspaceObservers.reportDataReplaced();
                 return;
             }
@@ -179,7 +180,7 @@ public final class DataReplacement {
 
     private Runnable prepareLibraries(List<byte[]> libraries) {
         try {
-            return localDataset.recovery().libraries().prepareReplacement(libraries);
+            return localDataset.recovery().functionLibraries().prepareReplacement(libraries);
         } catch (CommandException e) {
             throw new IllegalStateException("a library of functions cannot be loaded: " + e.getMessage(), e);
         }

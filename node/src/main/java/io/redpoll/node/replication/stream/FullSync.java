@@ -61,7 +61,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         this.memoryThrottle = new MemoryThrottle(MemoryCeiling.PROCESS, localDataset.monotonicClock());
         this.spillFile = localDataset.recovery().reloader().hasMemoryFor(masterMemoryBytes)
                 ? null
-                : localDataset.recovery().newReceivedCommands();
+                : localDataset.recovery().newFullSyncCommandFile();
         this.newKeyspace = localDataset.recovery().newKeyspace();
         newKeyspace.loadLimit().beginReplication();
         this.applier = appliers.forJournal(newKeyspace);
@@ -74,7 +74,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         hasPartialCommand = endsWithinCommand;
         if (spillFile != null) {
             if (startsNewCommand) {
-                spillFile.selectDefaultDatabase();
+                spillFile.appendSelectOfDatabaseZero();
             }
             spillFile.append(commands.asReadOnlyByteBuffer());
             return;

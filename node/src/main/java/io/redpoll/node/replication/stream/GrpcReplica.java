@@ -357,7 +357,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
         @Override
         public long oldestResumablePosition() {
-            return localDataset.recovery().missingWrites().earliestResumePosition();
+            return localDataset.recovery().missingWrites().earliestPartialSyncPosition();
         }
 
         @Override

@@ -69,7 +69,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public boolean hasUnappliedRecord() {
-        return localDataset.recovery().missingWrites().hasAny();
+        return localDataset.recovery().missingWrites().areWritesMissing();
     }
 
     @Override

@@ -44,9 +44,9 @@ record SnapshotSender(
 
     private void takeAndSendSnapshot(RespSnapshotEncoder encoder) {
         long beganNs = localDataset.monotonicClock().nowNs();
-        var snapshot = snapshotStarter.begin(encoder, () -> {
+        var snapshot = snapshotStarter.beginSnapshot(encoder, () -> {
             feed.markSnapshotPosition();
-            encoder.writeLibraries(localDataset.recovery().libraries().sources());
+            encoder.writeLibraries(localDataset.recovery().functionLibraries().sources());
         });
         long snapshotPosition = feed.beginSnapshot();
         boolean isComplete = snapshot.saveRemainingRecords(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
@@ -98,7 +98,7 @@ record SnapshotSender(
                 feed.disconnect("the snapshot was cancelled");
             } else if (replica.isReady()) {
                 return true;
-            } else if (replica.eventLoopStallNs() > WRITABLE_POLL_INTERVAL_NS && snapshotStarter.hasWaiters()) {
+            } else if (replica.eventLoopStallNs() > WRITABLE_POLL_INTERVAL_NS && snapshotStarter.hasPermitWaiters()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.disconnect("a command needs a snapshot of its own");
             } else if (localDataset.monotonicClock().nowNs() - beganNs > writeTimeoutNs) {
