@@ -59,13 +59,14 @@ record AssignedGroup(HostAndPort ownAddress, List<HostAndPort> otherMembers) {
         if (host == null) {
             return this;
         }
-        var moved = new HostAndPort(host, config.announcePort() > 0 ? config.announcePort() : config.mainPort());
+        var announcedAddress =
+                new HostAndPort(host, config.announcePort() > 0 ? config.announcePort() : config.peerPort());
         // A sentinel that waits for `attach` gets no peers, because it would stop waiting.
-        var added = otherMembers.isEmpty() ? List.<HostAndPort>of() : config.peers();
+        var configuredPeers = otherMembers.isEmpty() ? List.<HostAndPort>of() : config.configuredPeers();
         return new AssignedGroup(
-                moved,
-                Stream.concat(otherMembers.stream(), added.stream())
-                        .filter(member -> !member.equals(moved))
+                announcedAddress,
+                Stream.concat(otherMembers.stream(), configuredPeers.stream())
+                        .filter(member -> !member.equals(announcedAddress))
                         .distinct()
                         .toList());
     }
@@ -77,13 +78,13 @@ record AssignedGroup(HostAndPort ownAddress, List<HostAndPort> otherMembers) {
 
     /// The members of the group, this sentinel first.
     List<HostAndPort> members() {
-        var all = new ArrayList<>(List.of(ownAddress));
-        all.addAll(otherMembers);
-        return all;
+        var allMembers = new ArrayList<>(List.of(ownAddress));
+        allMembers.addAll(otherMembers);
+        return allMembers;
     }
 
     /// Makes a stopped sentinel wait for a new group at its next start.
-    static void clearAssignment(Path directory, HostAndPort self) throws IOException {
+    static void saveEmptyAssignment(Path directory, HostAndPort self) throws IOException {
         new AssignedGroup(self, List.of()).saveTo(directory);
     }
 
@@ -103,15 +104,15 @@ record AssignedGroup(HostAndPort ownAddress, List<HostAndPort> otherMembers) {
         events.logNotice(
                 "waits for cluster-cli sentinels attach, which tells this sentinel the cluster that it belongs to."
                         + " To begin another group instead, stop it and remove " + directory.resolve(FILE_NAME));
-        var assigned = new CompletableFuture<AssignedGroup>();
-        var waiting = new Waiting(ownAddress, others -> {
+        var assignmentFuture = new CompletableFuture<AssignedGroup>();
+        var waitingService = new Waiting(ownAddress, others -> {
             var group = new AssignedGroup(ownAddress, others);
             group.saveTo(directory);
-            assigned.complete(group);
+            assignmentFuture.complete(group);
         });
-        var services = server.offerServices(waiting);
+        var services = server.offerServices(waitingService);
         try {
-            return assigned.get();
+            return assignmentFuture.get();
         } catch (ExecutionException impossible) {
             throw new IllegalStateException(impossible);
         } finally {

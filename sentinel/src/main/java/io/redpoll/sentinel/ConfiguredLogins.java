@@ -15,7 +15,7 @@ final class ConfiguredLogins implements Logins, StateListener {
     private final PeerLogin clusterSecretLogin;
 
     /// The settings for every shard of the cluster, as the group has agreed on them.
-    private volatile Settings agreedSettings = Settings.getDefaultInstance();
+    private volatile Settings committedAllShardsSettings = Settings.getDefaultInstance();
 
     ConfiguredLogins(SentinelConfig config) {
         this.config = config;
@@ -31,45 +31,45 @@ final class ConfiguredLogins implements Logins, StateListener {
 
     @Override
     public PeerLogin forClusterNodes() {
-        var everyShard = ControlState.ALL_SHARDS_NAME;
-        return clusterSecretLoginOr(loginFromSettings(everyShard, agreedSettings)
-                .withFallback(loginFromSettings(everyShard, config.masterSettings(everyShard)))
+        var allShardsName = ControlState.ALL_SHARDS_NAME;
+        return clusterSecretLoginOr(loginFromSettings(allShardsName, committedAllShardsSettings)
+                .withFallback(loginFromSettings(allShardsName, config.masterSettings(allShardsName)))
                 .withFallback(requirepassLogin()));
     }
 
     @Override
     public PeerLogin forShard(Shard shard) {
-        var own = loginFromCredentials(
+        var shardLogin = loginFromCredentials(
                 shard.name(), shard.directives().authUser(), shard.directives().authPass());
         if (shard.isStandalone()) {
-            return own.withFallback(clusterSecretLogin);
+            return shardLogin.withFallback(clusterSecretLogin);
         }
-        return own.password().isEmpty() ? forClusterNodes() : clusterSecretLoginOr(own);
+        return shardLogin.password().isEmpty() ? forClusterNodes() : clusterSecretLoginOr(shardLogin);
     }
 
     @Override
-    public String commandName(String master, String command) {
-        return config.localSettings().commandName(master, command);
+    public String renamedCommandName(String masterName, String command) {
+        return config.localSettings().renamedCommandName(masterName, command);
     }
 
-    private PeerLogin clusterSecretLoginOr(PeerLogin withoutSecret) {
-        return clusterSecretLogin.password().isEmpty() ? withoutSecret : clusterSecretLogin;
+    private PeerLogin clusterSecretLoginOr(PeerLogin fallbackLogin) {
+        return clusterSecretLogin.password().isEmpty() ? fallbackLogin : clusterSecretLogin;
     }
 
     private PeerLogin requirepassLogin() {
-        return new PeerLogin("", config.password(), "requirepass");
+        return new PeerLogin("", config.requirepass(), "requirepass");
     }
 
-    private static PeerLogin loginFromSettings(String name, Settings settings) {
-        return loginFromCredentials(name, settings.getAuthUser(), settings.getAuthPass());
+    private static PeerLogin loginFromSettings(String shardName, Settings settings) {
+        return loginFromCredentials(shardName, settings.getAuthUser(), settings.getAuthPass());
     }
 
-    private static PeerLogin loginFromCredentials(String name, String user, String password) {
-        return new PeerLogin(user, password, "sentinel auth-user and auth-pass for " + name);
+    private static PeerLogin loginFromCredentials(String shardName, String user, String password) {
+        return new PeerLogin(user, password, "sentinel auth-user and auth-pass for " + shardName);
     }
 
     @Override
     public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
-        agreedSettings = after.settings(ControlState.ALL_SHARDS_NAME);
+        committedAllShardsSettings = after.settingsOfShard(ControlState.ALL_SHARDS_NAME);
     }
 }

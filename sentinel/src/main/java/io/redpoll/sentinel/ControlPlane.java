@@ -48,29 +48,29 @@ public final class ControlPlane implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_MS = 1_000;
 
     /// Each refusal in an advice is a copy of a text that another process has chosen.
-    private static final int REFUSALS_PER_ADVICE_MAX = 20;
+    private static final int REPORTED_REFUSALS_MAX = 20;
 
     private final String sentinelId;
     private final boolean isEmbeddedInNode;
     private final Events events;
     private final RpcChannels channels;
-    private final GroupDiscovery discovery;
+    private final GroupDiscovery groupDiscovery;
     private final Membership membership;
-    private final ControlGroup group;
-    private final Health health;
-    private final ShardSupervisors supervisors;
+    private final ControlGroup controlGroup;
+    private final Health healthMonitor;
+    private final ShardSupervisors shardSupervisors;
     private final AutoRebalance autoRebalance;
     private final ControlService controlService;
     private final MapWatchers mapWatchers;
     private final AttachmentService attachmentService;
-    private final List<PeerServices> offeredServices = new CopyOnWriteArrayList<>();
+    private final List<PeerServices> registeredGrpcServices = new CopyOnWriteArrayList<>();
     private final StateCharge stateHeapAccounting = new StateCharge();
     private final MonotonicClock clock = MonotonicClock.SYSTEM;
 
     private volatile boolean isClosed;
 
     /// Whether the group has removed this sentinel and continues without it. Used only by the event loop.
-    private boolean isRemoved;
+    private boolean hasHandledOwnRemoval;
 
     /// The next run of [#tick()]. Used only by the event loop.
     private @Nullable ScheduledFuture<?> nextTick;
@@ -91,77 +91,87 @@ public final class ControlPlane implements AutoCloseable {
     public ControlPlane(
             String sentinelId,
             Path directory,
-            HostAndPort self,
+            HostAndPort ownAddress,
             PeerServer server,
-            Logins logins,
+            Logins peerCredentials,
             TlsContext tls,
             InitialGroup initialGroup,
-            RaftTiming timing,
+            RaftTiming raftTiming,
             Events events,
             Greeting onJoined) {
         this.sentinelId = sentinelId;
         this.isEmbeddedInNode = initialGroup.memberSource() == InitialGroup.Origin.NODE;
         this.events = events;
-        channels = new RpcChannels(this::ownSentinelEntry, logins, tls);
-        group = new ControlGroup(directory.resolve("raft"), self, server, this::channelTo, timing);
-        channels.keepChannelsOfKnownPeers(group::state, StateLimits.PROCESS_WIDE.nodesMax());
-        mapWatchers = new MapWatchers(sentinelId, () -> group.leaderAddress().isPresent());
-        group.addListener(mapWatchers);
+        channels = new RpcChannels(this::ownSentinelEntry, peerCredentials, tls);
+        controlGroup = new ControlGroup(directory.resolve("raft"), ownAddress, server, this::channelTo, raftTiming);
+        channels.configureChannelRetention(controlGroup::state, StateLimits.PROCESS_WIDE.nodesMax());
+        mapWatchers =
+                new MapWatchers(sentinelId, () -> controlGroup.leaderAddress().isPresent());
+        controlGroup.addListener(mapWatchers);
         if (isEmbeddedInNode) {
-            group.addListener(stateHeapAccounting);
+            controlGroup.addListener(stateHeapAccounting);
         }
-        group.addListener(new SwitchMaster(sentinelId, events));
-        group.addListener((before, after, entry) -> requestImmediateTick());
-        health = new Health(group::state, ownSentinelEntry(), channels, events, clock, this::requestImmediateTick);
-        discovery = new GroupDiscovery(
+        controlGroup.addListener(new SwitchMaster(sentinelId, events));
+        controlGroup.addListener((before, after, entry) -> requestImmediateTick());
+        healthMonitor = new Health(
+                controlGroup::state, ownSentinelEntry(), channels, events, clock, this::requestImmediateTick);
+        groupDiscovery = new GroupDiscovery(
                 this::ownSentinelEntry,
                 initialGroup.usesDiscovery(),
-                initialGroup.knownAddresses(),
-                group,
+                initialGroup.knownSentinelAddresses(),
+                controlGroup,
                 channels,
                 tls,
                 events);
-        var counts = new FailoverCounts(System::currentTimeMillis);
-        supervisors = new ShardSupervisors(
-                group, channels, health, events, counts, discovery::authorityOver, clock, sentinelId);
-        autoRebalance = new AutoRebalance(group, health, channels, events, clock);
-        controlService = new ControlService(group, supervisors, mapWatchers, channels, events, this::buildAdviceReply);
-        attachmentService = new AttachmentService(group, channels);
+        var failoverCounts = new FailoverCounts(System::currentTimeMillis);
+        shardSupervisors = new ShardSupervisors(
+                controlGroup,
+                channels,
+                healthMonitor,
+                events,
+                failoverCounts,
+                groupDiscovery::authorityOver,
+                clock,
+                sentinelId);
+        autoRebalance = new AutoRebalance(controlGroup, healthMonitor, channels, events, clock);
+        controlService = new ControlService(
+                controlGroup, shardSupervisors, mapWatchers, channels, events, this::buildAdviceReply);
+        attachmentService = new AttachmentService(controlGroup, channels);
         membership = new Membership(
                 this::ownSentinelEntry,
                 initialGroup,
-                group,
+                controlGroup,
                 channels,
-                discovery,
+                groupDiscovery,
                 events,
-                () -> offerControlServices(server),
+                () -> registerControlServices(server),
                 onJoined);
-        group.addListener(membership);
-        offeredServices.add(server.offerServices(
-                new PeersService(sentinelId, group, channels, this::buildOpinionsReply, controlService::newNodes)));
-        channels.setLeaseGrantor(supervisors.leases());
+        controlGroup.addListener(membership);
+        registeredGrpcServices.add(server.offerServices(new PeersService(
+                sentinelId, controlGroup, channels, this::buildOpinionsReply, controlService::nodesOutsideMap)));
+        channels.setLeaseGrantor(shardSupervisors.leaseGrants());
         channels.setHandOverHandler(controlService::handOver);
         channels.probeLoop().execute(this::tick);
     }
 
     private SentinelEntry ownSentinelEntry() {
-        var self = group.selfAddress();
+        var ownAddress = controlGroup.selfAddress();
         return SentinelEntry.newBuilder()
                 .setId(sentinelId)
-                .setHost(self.host())
-                .setPort(self.port())
+                .setHost(ownAddress.host())
+                .setPort(ownAddress.port())
                 .setInNode(isEmbeddedInNode)
                 .build();
     }
 
-    private Channel channelTo(HostAndPort other) {
-        return channels.channelToSentinel(other.host(), other.port());
+    private Channel channelTo(HostAndPort sentinelAddress) {
+        return channels.channelToSentinel(sentinelAddress.host(), sentinelAddress.port());
     }
 
     /// Until now, nodes and tools were refused, so that they ask a sentinel that has a group.
-    private void offerControlServices(PeerServer server) {
-        group.addListener(new SentinelRemoval(group, sentinelId, events));
-        offeredServices.add(server.offerServices(attachmentService, controlService));
+    private void registerControlServices(PeerServer server) {
+        controlGroup.addListener(new SentinelRemoval(controlGroup, sentinelId, events));
+        registeredGrpcServices.add(server.offerServices(attachmentService, controlService));
     }
 
     /// Reads the data directory, or founds a group of one with the configured masters. Waits for no other sentinel.
@@ -197,20 +207,20 @@ public final class ControlPlane implements AutoCloseable {
         return sentinelId;
     }
 
-    public ControlGroup group() {
-        return group;
+    public ControlGroup controlGroup() {
+        return controlGroup;
     }
 
-    public GroupDiscovery discovery() {
-        return discovery;
+    public GroupDiscovery groupDiscovery() {
+        return groupDiscovery;
     }
 
-    public Health health() {
-        return health;
+    public Health healthMonitor() {
+        return healthMonitor;
     }
 
-    public ShardSupervisors supervisors() {
-        return supervisors;
+    public ShardSupervisors shardSupervisors() {
+        return shardSupervisors;
     }
 
     public ControlService controlService() {
@@ -221,8 +231,8 @@ public final class ControlPlane implements AutoCloseable {
         return channels;
     }
 
-    boolean wasRemoved() {
-        return membership.wasRemoved();
+    boolean wasRemovedFromGroup() {
+        return membership.wasRemovedFromGroup();
     }
 
     AttachmentService attachmentService() {
@@ -237,34 +247,34 @@ public final class ControlPlane implements AutoCloseable {
         long pauseNs = BUSY_TICK_INTERVAL_NS;
         try {
             disconnectNodesIfRemoved();
-            if (!isRemoved && group.leaderAddress().isEmpty()) {
+            if (!hasHandledOwnRemoval && controlGroup.leaderAddress().isEmpty()) {
                 membership.startAddressExchange();
             }
-            pauseNs = health.tick();
-            boolean isBusy = supervisors.tick();
+            pauseNs = healthMonitor.tick();
+            boolean isBusy = shardSupervisors.tick();
             pauseNs = isBusy ? Math.min(pauseNs, BUSY_TICK_INTERVAL_NS) : pauseNs;
         } catch (RuntimeException | Error failure) { // an Error may pass, such as a lack of threads
             events.logNotice("nodes could not be checked, trying again: " + failure);
         }
-        nextTickAllowedAtNs =
-                clock.nowNs() + TICK_PAUSE_NS_PER_SHARD * group.state().shards().size();
+        nextTickAllowedAtNs = clock.nowNs()
+                + TICK_PAUSE_NS_PER_SHARD * controlGroup.state().shards().size();
         nextTick = channels.probeLoop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
     }
 
     /// A planned tick would keep this whole sentinel in the heap for seconds.
     private void stopTicks() {
-        var planned = nextTick;
-        if (planned != null) {
-            planned.cancel(false);
+        var scheduledTick = nextTick;
+        if (scheduledTick != null) {
+            scheduledTick.cancel(false);
         }
-        health.close();
+        healthMonitor.close();
     }
 
     /// Disconnects the nodes if this sentinel was removed from the group. It gets no more changes of the map, so the
     /// nodes must get them from another sentinel.
     private void disconnectNodesIfRemoved() {
-        if (!isRemoved && group.state().hasCluster() && membership.wasRemoved()) {
-            isRemoved = true;
+        if (!hasHandledOwnRemoval && controlGroup.state().hasCluster() && membership.wasRemovedFromGroup()) {
+            hasHandledOwnRemoval = true;
             events.logNotice("this sentinel is no longer in the group, and sends nodes to the others");
             mapWatchers.disconnectAll();
         }
@@ -276,34 +286,40 @@ public final class ControlPlane implements AutoCloseable {
             return;
         }
         channels.probeLoop().execute(() -> {
-            var planned = nextTick;
+            var scheduledTick = nextTick;
             long remainingPauseNs = Math.max(0, nextTickAllowedAtNs - clock.nowNs());
-            if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > remainingPauseNs && planned.cancel(false)) {
+            if (scheduledTick != null
+                    && scheduledTick.getDelay(TimeUnit.NANOSECONDS) > remainingPauseNs
+                    && scheduledTick.cancel(false)) {
                 nextTick = channels.probeLoop().schedule(this::tick, remainingPauseNs, TimeUnit.NANOSECONDS);
             }
         });
     }
 
     private AdviceReply buildAdviceReply() {
-        var self = "sentinel " + group.selfAddress();
-        var advice = AdviceReply.newBuilder().setMoves(autoRebalance.advice());
-        if (group.leaderAddress().isEmpty()) {
+        var ownDescription = "sentinel " + controlGroup.selfAddress();
+        var advice = AdviceReply.newBuilder().setMoves(autoRebalance.plannedMovesText());
+        if (controlGroup.leaderAddress().isEmpty()) {
             advice.addFailoverProblems(
-                    self + " is in no group with a leader, which needs more than half of the sentinels");
+                    ownDescription + " is in no group with a leader, which needs more than half of the sentinels");
         }
-        var refusals = new TreeMap<String, String>();
-        var state = group.state();
+        var refusalReasonByAddress = new TreeMap<String, String>();
+        var state = controlGroup.state();
         state.sentinels()
-                .forEach(other -> refusals.put(other.getHost() + ":" + other.getPort(), health.refusalReason(other)));
+                .forEach(other -> refusalReasonByAddress.put(
+                        other.getHost() + ":" + other.getPort(), healthMonitor.refusalReason(other)));
         state.map()
                 .getNodesList()
-                .forEach(node -> refusals.put(node.getHost() + ":" + node.getPort(), health.refusalReason(node)));
-        refusals.values().removeIf(String::isEmpty);
-        refusals.keySet().stream()
-                .limit(REFUSALS_PER_ADVICE_MAX)
-                .forEach(peer -> advice.addFailoverProblems(peer + " refuses " + self + ": " + refusals.get(peer)));
-        if (refusals.size() > REFUSALS_PER_ADVICE_MAX) {
-            advice.addFailoverProblems((refusals.size() - REFUSALS_PER_ADVICE_MAX) + " more processes refuse " + self);
+                .forEach(node -> refusalReasonByAddress.put(
+                        node.getHost() + ":" + node.getPort(), healthMonitor.refusalReason(node)));
+        refusalReasonByAddress.values().removeIf(String::isEmpty);
+        refusalReasonByAddress.keySet().stream()
+                .limit(REPORTED_REFUSALS_MAX)
+                .forEach(peer -> advice.addFailoverProblems(
+                        peer + " refuses " + ownDescription + ": " + refusalReasonByAddress.get(peer)));
+        if (refusalReasonByAddress.size() > REPORTED_REFUSALS_MAX) {
+            advice.addFailoverProblems((refusalReasonByAddress.size() - REPORTED_REFUSALS_MAX)
+                    + " more processes refuse " + ownDescription);
         }
         return advice.build();
     }
@@ -311,9 +327,10 @@ public final class ControlPlane implements AutoCloseable {
     private OpinionsReply buildOpinionsReply() {
         return OpinionsReply.newBuilder()
                 .setSentinelId(sentinelId)
-                .addAllDown(health.down())
-                .setTerm(group.term())
-                .setLeader(group.leaderAddress().map(HostAndPort::toString).orElse(""))
+                .addAllDown(healthMonitor.down())
+                .setTerm(controlGroup.term())
+                .setLeader(
+                        controlGroup.leaderAddress().map(HostAndPort::toString).orElse(""))
                 .build();
     }
 
@@ -324,7 +341,7 @@ public final class ControlPlane implements AutoCloseable {
         stateHeapAccounting.close();
         autoRebalance.close();
         mapWatchers.close();
-        offeredServices.forEach(PeerServices::close);
+        registeredGrpcServices.forEach(PeerServices::close);
         channels.probeLoop().submit(this::stopTicks).awaitUninterruptibly(CLOSE_TIMEOUT_MS);
         channels.close();
         membership.close();

@@ -27,29 +27,29 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
     }
 
     @Override
-    public EmbeddedSentinel start(EmbeddedSentinel.Site site) throws IOException, InterruptedException {
-        var self = site.address();
-        var members = new ArrayList<>(List.of(self));
-        members.addAll(site.otherSentinels().get());
-        var plane = new ControlPlane(
-                site.nodeId(),
-                site.sentinelDirectory(),
-                self,
-                site.grpcServer(),
-                new NodeLogin(site.peerChannels()),
-                site.tlsContext(),
+    public EmbeddedSentinel start(EmbeddedSentinel.Site hostNode) throws IOException, InterruptedException {
+        var ownAddress = hostNode.address();
+        var members = new ArrayList<>(List.of(ownAddress));
+        members.addAll(hostNode.otherSentinels().get());
+        var controlPlane = new ControlPlane(
+                hostNode.nodeId(),
+                hostNode.sentinelDirectory(),
+                ownAddress,
+                hostNode.grpcServer(),
+                new NodeLogin(hostNode.peerChannels()),
+                hostNode.tlsContext(),
                 new InitialGroup(
                         InitialGroup.Origin.NODE,
                         () -> members,
-                        List.copyOf(site.replacedSentinels()),
-                        () -> List.copyOf(site.otherSentinels().get()),
+                        List.copyOf(hostNode.replacedSentinels()),
+                        () -> List.copyOf(hostNode.otherSentinels().get()),
                         List.of(),
                         InitialGroup.AddressSearch.NONE),
                 RaftTiming.DEFAULT,
                 new Events(new NodeLog()),
                 group -> {});
-        plane.searchForGroupAndStart();
-        return new Running(plane);
+        controlPlane.searchForGroupAndStart();
+        return new Running(controlPlane);
     }
 
     private record Running(ControlPlane controlPlane) implements EmbeddedSentinel {
@@ -60,7 +60,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
 
         @Override
         public boolean wasRemovedFromRaftGroup() {
-            return controlPlane.wasRemoved();
+            return controlPlane.wasRemovedFromGroup();
         }
 
         @Override

@@ -23,27 +23,27 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdat
         for (var master : config.masters()) {
             // The settings come first, because they have the login that the first heartbeat needs.
             for (var origin : Origin.values()) {
-                var settings = config.configRewrite().settingsWithOrigin(master, origin);
-                if (!settings.equals(Settings.getDefaultInstance())) {
-                    boolean isFirstEdit =
-                            origin != Origin.CONFIGURATION && group.state().isUnknownName(master.name());
-                    var configure = Configure.newBuilder()
+                var settingsOfOrigin = config.configRewrite().settingsWithOrigin(master, origin);
+                if (!settingsOfOrigin.equals(Settings.getDefaultInstance())) {
+                    boolean isEditOfUnknownMaster =
+                            origin != Origin.CONFIGURATION && group.state().isUnknownShardName(master.name());
+                    var configureChange = Configure.newBuilder()
                             .setName(master.name())
-                            .setSettings(settings)
+                            .setSettings(settingsOfOrigin)
                             .setFromFile(origin == Origin.CONFIGURATION)
-                            .setIfAbsent(origin == Origin.WRITTEN || isFirstEdit);
-                    proposeMasterChange(group, master, ControlEntry.newBuilder().setConfigure(configure));
+                            .setIfAbsent(origin == Origin.WRITTEN || isEditOfUnknownMaster);
+                    proposeMasterChange(group, master, ControlEntry.newBuilder().setConfigure(configureChange));
                 }
             }
             var address = master.address();
             if (address != null) {
-                var monitor = Monitor.newBuilder()
+                var monitorChange = Monitor.newBuilder()
                         .setName(master.name())
                         .setHost(address.host())
                         .setPort(address.port())
                         .setFromFile(true)
                         .setIfAbsent(config.configRewrite().addressOrigin(master.name(), address) == Origin.WRITTEN);
-                proposeMasterChange(group, master, ControlEntry.newBuilder().setMonitor(monitor));
+                proposeMasterChange(group, master, ControlEntry.newBuilder().setMonitor(monitorChange));
                 group.state()
                         .shard(master.name())
                         .ifPresent(shard -> events.publish(
@@ -53,7 +53,7 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdat
                                 "quorum " + shard.directives().quorum()));
             }
         }
-        fileUpdates.listenTo(group);
+        fileUpdates.rewriteOnStateChanges(group);
     }
 
     private void proposeMasterChange(ControlGroup group, MasterDirectives master, ControlEntry.Builder entry)

@@ -50,33 +50,34 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
     ///
     /// @param mayBeFirstStart whether the others may not have started yet. If so, they count as new after a while
     /// @return empty if there is no group yet
-    List<Peer> awaitGroupOrAllPeersNew(Events events, boolean mayBeFirstStart, WaitLimit limit)
+    List<Peer> awaitGroupOrAllPeersNew(Events events, boolean mayBeFirstStart, WaitLimit waitLimit)
             throws IOException, InterruptedException {
-        var unanswered = new LinkedHashSet<>(otherSentinels);
-        long beganNs = System.nanoTime();
+        var notKnownToBeNew = new LinkedHashSet<>(otherSentinels);
+        long startedAtNs = System.nanoTime();
         while (true) {
-            var slow = ConcurrentHashMap.<HostAndPort>newKeySet();
-            var answers =
-                    askAllInParallel(other -> membersIn(askForGroup(other, ANSWER_TIMEOUT_MS, () -> slow.add(other))));
-            answers.forEach((member, peers) -> {
+            var timedOutSentinels = ConcurrentHashMap.<HostAndPort>newKeySet();
+            var membersBySentinel = askAllInParallel(
+                    other -> membersIn(askForGroup(other, ANSWER_TIMEOUT_MS, () -> timedOutSentinels.add(other))));
+            membersBySentinel.forEach((member, peers) -> {
                 if (peers.isEmpty()) {
-                    unanswered.remove(member);
+                    notKnownToBeNew.remove(member);
                 }
             });
-            if (unanswered.isEmpty()) {
+            if (notKnownToBeNew.isEmpty()) {
                 return List.of();
             }
-            var group = firstReportedGroup(answers);
-            if (!group.isEmpty()) {
-                return group;
+            var groupMembers = firstReportedGroup(membersBySentinel);
+            if (!groupMembers.isEmpty()) {
+                return groupMembers;
             }
             if (mayBeFirstStart
-                    && System.nanoTime() - beganNs > (slow.isEmpty() ? SILENT_PEER_WAIT_NS : SLOW_PEER_WAIT_NS)) {
-                events.logNotice("creates a new group without an answer from " + unanswered
+                    && System.nanoTime() - startedAtNs
+                            > (timedOutSentinels.isEmpty() ? SILENT_PEER_WAIT_NS : SLOW_PEER_WAIT_NS)) {
+                events.logNotice("creates a new group without an answer from " + notKnownToBeNew
                         + ". That is normal if they have never run");
                 return List.of();
             }
-            limit.throwIfExceeded();
+            waitLimit.throwIfExceeded();
             Thread.sleep(RETRY_PAUSE_MS);
         }
     }
@@ -84,19 +85,19 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
     /// Waits until another sentinel returns the members of the group. Used if an operator has assigned this
     /// sentinel to the group.
     List<Peer> awaitGroup(Events events) throws InterruptedException {
-        var group = firstReportedGroup(askAllForMembers());
-        if (group.isEmpty()) {
+        var groupMembers = firstReportedGroup(askAllForMembers());
+        if (groupMembers.isEmpty()) {
             events.logNotice("Waiting for one of " + otherSentinels + " to answer, to join their group");
         }
-        while (group.isEmpty()) {
+        while (groupMembers.isEmpty()) {
             Thread.sleep(RETRY_PAUSE_MS);
-            group = firstReportedGroup(askAllForMembers());
+            groupMembers = firstReportedGroup(askAllForMembers());
         }
-        return group;
+        return groupMembers;
     }
 
-    static List<Peer> firstReportedGroup(Map<HostAndPort, List<Peer>> answers) {
-        return answers.values().stream()
+    static List<Peer> firstReportedGroup(Map<HostAndPort, List<Peer>> membersBySentinel) {
+        return membersBySentinel.values().stream()
                 .filter(peers -> !peers.isEmpty())
                 .findFirst()
                 .orElse(List.of());
@@ -110,13 +111,14 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
     /// Asks the other members for their current addresses.
     ///
     /// @param self this sentinel with its current address, which is sent along with the request
-    Collection<Peer> askAllForAddresses(Peer self) {
+    Collection<Peer> exchangeAddressesWithAll(Peer self) {
         var request = LocationRequest.newBuilder().setSelf(self.toGroupPeer()).build();
         return this.<Peer>askAllInParallel(other -> {
                     try {
-                        return Optional.of(Peer.of(channels.peerStub(other.host(), other.port(), ANSWER_TIMEOUT_MS)
-                                        .location(request)
-                                        .getSelf()))
+                        return Optional.of(
+                                        Peer.of(channels.sentinelPeerStub(other.host(), other.port(), ANSWER_TIMEOUT_MS)
+                                                .location(request)
+                                                .getSelf()))
                                 .filter(Peer::isValid);
                     } catch (StatusRuntimeException unanswered) {
                         return Optional.empty();
@@ -125,13 +127,15 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
                 .values();
     }
 
-    private <T> Map<HostAndPort, T> askAllInParallel(Function<HostAndPort, Optional<T>> question) {
-        var asked = new HashMap<HostAndPort, CompletableFuture<Optional<T>>>();
+    private <T> Map<HostAndPort, T> askAllInParallel(Function<HostAndPort, Optional<T>> askOneSentinel) {
+        var pendingAnswers = new HashMap<HostAndPort, CompletableFuture<Optional<T>>>();
         for (var other : otherSentinels) {
-            asked.put(other, CompletableFuture.supplyAsync(() -> question.apply(other), Thread::startVirtualThread));
+            pendingAnswers.put(
+                    other,
+                    CompletableFuture.supplyAsync(() -> askOneSentinel.apply(other), Thread::startVirtualThread));
         }
         var answers = new HashMap<HostAndPort, T>();
-        asked.forEach((member, answer) -> answer.join().ifPresent(reply -> answers.put(member, reply)));
+        pendingAnswers.forEach((member, answer) -> answer.join().ifPresent(reply -> answers.put(member, reply)));
         return answers;
     }
 
@@ -157,14 +161,14 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
         return reply.map(answer -> answer.getPeersList().stream().map(Peer::of).toList());
     }
 
-    private Optional<GroupReply> askForGroup(HostAndPort other) {
-        return askForGroup(other, ANSWER_TIMEOUT_MS, () -> {});
+    private Optional<GroupReply> askForGroup(HostAndPort sentinelAddress) {
+        return askForGroup(sentinelAddress, ANSWER_TIMEOUT_MS, () -> {});
     }
 
-    private Optional<GroupReply> askForGroup(HostAndPort other, int timeoutMs, Runnable onTimeout) {
+    private Optional<GroupReply> askForGroup(HostAndPort sentinelAddress, int timeoutMs, Runnable onTimeout) {
         try {
-            var reply =
-                    channels.peerStub(other.host(), other.port(), timeoutMs).group(GroupRequest.getDefaultInstance());
+            var reply = channels.sentinelPeerStub(sentinelAddress.host(), sentinelAddress.port(), timeoutMs)
+                    .group(GroupRequest.getDefaultInstance());
             return Optional.of(GroupView.ofReply(reply, ControlState.empty()).reply());
         } catch (StatusRuntimeException unanswered) {
             if (PeerErrors.isTimeout(unanswered)) {

@@ -11,17 +11,17 @@ import java.util.stream.Stream;
 
 /// What a sentinel knows about its group when it starts.
 ///
-/// @param members the founding members, or the members that an operator has assigned
+/// @param memberSupplier the founding members, or the members that an operator has assigned
 /// @param leavingMembers members that this sentinel replaces, although they may still answer
-/// @param currentAddresses returns the addresses that the members may have now; only for [Origin#NODE]
-/// @param knownAddresses addresses at which [discovery][io.redpoll.sentinel.discovery.GroupDiscovery] looks for
-///     sentinels
+/// @param currentMemberAddresses returns the addresses that the members may have now; only for [Origin#NODE]
+/// @param knownSentinelAddresses addresses at which [discovery][io.redpoll.sentinel.discovery.GroupDiscovery] looks
+///     for sentinels
 public record InitialGroup(
         Origin memberSource,
-        Members members,
+        Members memberSupplier,
         List<HostAndPort> leavingMembers,
-        Supplier<List<HostAndPort>> currentAddresses,
-        List<HostAndPort> knownAddresses,
+        Supplier<List<HostAndPort>> currentMemberAddresses,
+        List<HostAndPort> knownSentinelAddresses,
         AddressSearch ownAddressSearch) {
     /// Whether no list names the members, so that the sentinels must find each other.
     boolean usesDiscovery() {
@@ -64,29 +64,31 @@ public record InitialGroup(
 
     public InitialGroup {
         leavingMembers = List.copyOf(leavingMembers);
-        knownAddresses = List.copyOf(knownAddresses);
+        knownSentinelAddresses = List.copyOf(knownSentinelAddresses);
     }
 
     /// The group of a sentinel process that no operator has assigned to one.
-    static InitialGroup fromConfig(SentinelConfig config, HostAndPort self) {
-        if (config.peers().isEmpty()) {
+    static InitialGroup fromConfig(SentinelConfig config, HostAndPort ownAddress) {
+        if (config.configuredPeers().isEmpty()) {
             return new InitialGroup(
                     Origin.DISCOVERY,
-                    () -> List.of(self),
+                    () -> List.of(ownAddress),
                     List.of(),
                     List::of,
                     config.knownSentinels(),
-                    (present, members, nodes) -> OwnAddress.findByRoutes(config, present, members, nodes));
+                    (present, members, nodes) -> OwnAddress.findByProbingRoutes(config, present, members, nodes));
         }
         // Sorted, so that every sentinel has the same list.
-        var named = Stream.concat(config.peers().stream(), Stream.of(self))
+        var configuredMembers = Stream.concat(config.configuredPeers().stream(), Stream.of(ownAddress))
                 .distinct()
                 .sorted(Comparator.comparing(HostAndPort::toString))
                 .toList();
-        return withListedMembers(Origin.CONFIGURATION, () -> named, config.knownSentinels());
+        return withListedMembers(Origin.CONFIGURATION, () -> configuredMembers, config.knownSentinels());
     }
 
-    static InitialGroup withListedMembers(Origin origin, Members members, List<HostAndPort> knownAddresses) {
-        return new InitialGroup(origin, members, List.of(), List::of, knownAddresses, AddressSearch.NONE);
+    static InitialGroup withListedMembers(
+            Origin origin, Members memberSupplier, List<HostAndPort> knownSentinelAddresses) {
+        return new InitialGroup(
+                origin, memberSupplier, List.of(), List::of, knownSentinelAddresses, AddressSearch.NONE);
     }
 }

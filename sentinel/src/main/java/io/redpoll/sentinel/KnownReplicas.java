@@ -33,20 +33,20 @@ record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPla
     /// Runs until the group knows the id of every master, or until it is interrupted.
     @Override
     public void run() {
-        var unreached = new HashMap<>(replicasByMaster);
+        var replicasOfUnreachedMasters = new HashMap<>(replicasByMaster);
         try {
-            while (!unreached.isEmpty()) {
+            while (!replicasOfUnreachedMasters.isEmpty()) {
                 Thread.sleep(RETRY_PAUSE);
-                for (var shard : controlPlane.group().state().shards()) {
-                    var addresses = unreached.get(shard.name());
+                for (var shard : controlPlane.controlGroup().state().shards()) {
+                    var replicaAddresses = replicasOfUnreachedMasters.get(shard.name());
                     if (!shard.master().getId().isEmpty()) {
-                        unreached.remove(shard.name());
-                    } else if (addresses != null
+                        replicasOfUnreachedMasters.remove(shard.name());
+                    } else if (replicaAddresses != null
                             && controlPlane
-                                    .health()
+                                    .healthMonitor()
                                     .verdictFor(shard.master(), shard)
                                     .isSubjectivelyDown()) {
-                        tryDiscoverReplicas(shard, addresses);
+                        tryDiscoverReplicas(shard, replicaAddresses);
                     }
                 }
             }
@@ -55,30 +55,31 @@ record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPla
         }
     }
 
-    private void tryDiscoverReplicas(Shard shard, List<HostAndPort> addresses) {
+    private void tryDiscoverReplicas(Shard shard, List<HostAndPort> replicaAddresses) {
         var replicas = new ArrayList<NodeEntry>();
-        var answers = new ArrayList<StatusReply>();
+        var statusReplies = new ArrayList<StatusReply>();
         try {
-            for (var address : new LinkedHashSet<>(addresses)) {
+            for (var address : new LinkedHashSet<>(replicaAddresses)) {
                 var node = NodeEntry.newBuilder()
                         .setHost(address.host())
                         .setPort(address.port())
                         .setPeerPort(address.port());
                 var status = controlPlane
                         .channels()
-                        .nodeStub(shard, node.build(), ANSWER_TIMEOUT_MS)
+                        .shardNodeStub(shard, node.build(), ANSWER_TIMEOUT_MS)
                         .status(StatusRequest.getDefaultInstance());
-                answers.add(status);
+                statusReplies.add(status);
                 replicas.add(node.setId(status.getNodeId()).build());
             }
         } catch (StatusRuntimeException unanswered) {
             return;
         }
-        var masterId = answers.getFirst().getMasterId();
-        boolean areDistinct = replicas.stream().map(NodeEntry::getId).distinct().count() == replicas.size();
+        var masterId = statusReplies.getFirst().getMasterId();
+        boolean areNodeIdsDistinct =
+                replicas.stream().map(NodeEntry::getId).distinct().count() == replicas.size();
         if (!masterId.isEmpty()
-                && areDistinct
-                && answers.stream().allMatch(status -> hasLostMaster(status, masterId))) {
+                && areNodeIdsDistinct
+                && statusReplies.stream().allMatch(status -> hasLostMaster(status, masterId))) {
             proposeReplicas(shard, shard.master().toBuilder().setId(masterId).build(), replicas);
         }
     }
@@ -92,15 +93,15 @@ record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPla
     }
 
     private void proposeReplicas(Shard shard, NodeEntry master, List<NodeEntry> replicas) {
-        var learn = Learn.newBuilder()
+        var learnChange = Learn.newBuilder()
                 .setShard(shard.name())
                 .setNode(master)
                 .setReplacesSeed(true)
                 .addAllReplicas(replicas);
         try {
             if (controlPlane
-                    .group()
-                    .commitAndAwaitApplied(ControlEntry.newBuilder().setLearn(learn))
+                    .controlGroup()
+                    .commitAndAwaitApplied(ControlEntry.newBuilder().setLearn(learnChange))
                     .getAccepted()) {
                 events.logNotice(shard.name() + " is down, and its replicas are those of sentinel known-replica");
             }

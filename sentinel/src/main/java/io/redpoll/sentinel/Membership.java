@@ -39,7 +39,7 @@ final class Membership implements StateListener, AutoCloseable {
     private static final Comparator<NodeEntry> NODES_WITH_ID_FIRST =
             Comparator.comparing((NodeEntry node) -> node.getId().isEmpty()).thenComparing(NodeEntry::getHost);
 
-    private final Supplier<SentinelEntry> ownEntry;
+    private final Supplier<SentinelEntry> ownSentinelEntry;
     private final InitialGroup initialGroup;
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -47,7 +47,8 @@ final class Membership implements StateListener, AutoCloseable {
     private final Events events;
     private final Runnable onRaftStarted;
     private final ControlPlane.Greeting onJoined;
-    private final Thread joinThread = Thread.ofVirtual().name("membership").unstarted(this::runMembershipLoop);
+    private final Thread membershipThread =
+            Thread.ofVirtual().name("membership").unstarted(this::runMembershipLoop);
     private final CoalescedTask rejoinTask = new CoalescedTask("introduction", this::rejoinClusterMap);
 
     /// Released by each change of the state.
@@ -60,21 +61,21 @@ final class Membership implements StateListener, AutoCloseable {
     private volatile boolean isClosed;
 
     /// Whether this sentinel has been a Raft member since it started, even if the map has never listed it.
-    private volatile boolean wasAccepted;
+    private volatile boolean wasAcceptedIntoGroup;
 
     // These are used by the thread that calls start(), and after that only by the thread of this object.
     private boolean isRaftStarted;
     private boolean isNewToGroup;
     private boolean hasJoined;
-    private boolean hasProposedConfiguration;
+    private boolean hasRunJoinCallback;
     private String lastWarning = "";
-    private List<List<String>> lastAddressCheckHosts = List.of();
+    private List<List<String>> hostsAtLastAddressCheck = List.of();
     private long addressCheckedAtNs = System.nanoTime();
 
-    /// @param ownEntry returns the entry of this sentinel
+    /// @param ownSentinelEntry returns the entry of this sentinel
     /// @param onRaftStarted called when the Raft member has started
     Membership(
-            Supplier<SentinelEntry> ownEntry,
+            Supplier<SentinelEntry> ownSentinelEntry,
             InitialGroup initialGroup,
             ControlGroup group,
             RpcChannels channels,
@@ -82,7 +83,7 @@ final class Membership implements StateListener, AutoCloseable {
             Events events,
             Runnable onRaftStarted,
             ControlPlane.Greeting onJoined) {
-        this.ownEntry = ownEntry;
+        this.ownSentinelEntry = ownSentinelEntry;
         this.initialGroup = initialGroup;
         this.group = group;
         this.channels = channels;
@@ -95,20 +96,20 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Does all that needs no other sentinel.
     void loadOrCreateGroup() throws IOException, InterruptedException {
-        group.directory().setAsideIfDamaged().ifPresent(events::logNotice);
+        group.directory().quarantineIfDamaged().ifPresent(events::logNotice);
         if (group.directory().hasData()) {
             try {
                 startRaft();
                 return;
             } catch (DamagedLogException damaged) {
-                events.logNotice(group.directory().setAside(String.valueOf(damaged.getMessage())));
+                events.logNotice(group.directory().quarantine(String.valueOf(damaged.getMessage())));
             }
         }
         if (initialGroup.usesDiscovery()) {
             startRaft();
             try {
                 joinAndProposeConfiguration();
-            } catch (IOException slow) {
+            } catch (IOException joinFailure) {
                 // The thread of this object tries again.
             }
         }
@@ -120,7 +121,7 @@ final class Membership implements StateListener, AutoCloseable {
         if (isRaftStarted) {
             return;
         }
-        var members = initialGroup.members().await();
+        var members = initialGroup.memberSupplier().await();
         groupSearch = new GroupSearch(
                 members.stream()
                         .filter(member -> !member.equals(group.selfAddress()))
@@ -130,15 +131,15 @@ final class Membership implements StateListener, AutoCloseable {
         if (group.directory().hasData()) {
             group.start(members, List.of());
         } else if (initialGroup.usesDiscovery()) {
-            group.startAlone(ownEntry.get().getId());
+            group.startAlone(ownSentinelEntry.get().getId());
         } else {
             group.start(members, awaitGroupToEnter());
         }
         if (initialGroup.usesDiscovery()) {
-            discovery.recoverInterruptedMove();
+            discovery.recoverInterruptedGroupSwitch();
             updateOwnAddressIfDue();
         }
-        isNewToGroup = !initialGroup.usesDiscovery() && group.isUnknownToLeader();
+        isNewToGroup = !initialGroup.usesDiscovery() && group.isSelfMissingFromRaftConfig();
         isRaftStarted = true;
         onRaftStarted.run();
         startAddressExchange();
@@ -146,7 +147,7 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Continues in the background.
     void start() {
-        joinThread.start();
+        membershipThread.start();
     }
 
     private void runMembershipLoop() {
@@ -155,7 +156,7 @@ final class Membership implements StateListener, AutoCloseable {
                 stateChangeSignal.drainPermits();
                 advanceMembership();
                 // A member that is removed gets no more changes, so one that may join again must keep looking.
-                if (hasProposedConfiguration
+                if (hasRunJoinCallback
                         && !initialGroup.usesDiscovery()
                         && group.state().shards().stream().noneMatch(Shard::isStandalone)) {
                     stateChangeSignal.acquire();
@@ -163,7 +164,7 @@ final class Membership implements StateListener, AutoCloseable {
                     Thread.sleep(RETRY_DELAY_MS);
                 }
             }
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             // The sentinel is shutting down.
         }
     }
@@ -177,12 +178,12 @@ final class Membership implements StateListener, AutoCloseable {
             if (hasJoined || !isNewToGroup) {
                 discovery.surveyAndMoveToBetterGroup();
             }
-            if (initialGroup.usesDiscovery() ? group.leaderAddress().isPresent() : !hasProposedConfiguration) {
+            if (initialGroup.usesDiscovery() ? group.leaderAddress().isPresent() : !hasRunJoinCallback) {
                 joinAndProposeConfiguration();
             }
         } catch (IOException | RuntimeException failed) {
             var reason = String.valueOf(failed.getMessage());
-            boolean shouldLog = group.isUnknownToLeader() || failed instanceof RuntimeException;
+            boolean shouldLog = group.isSelfMissingFromRaftConfig() || failed instanceof RuntimeException;
             if (!isClosed && shouldLog && !lastWarning.equals(reason)) {
                 lastWarning = reason;
                 events.logNotice("not in the group yet: " + reason);
@@ -193,23 +194,25 @@ final class Membership implements StateListener, AutoCloseable {
     /// The address of this sentinel is that of its connections to the other members. Without any, it is that of its
     /// connections to the nodes, as in Redis. It changes if a placeholder is replaced by the real master.
     private void updateOwnAddressIfDue() {
-        var nodes = group.state().shards().stream()
+        var nodeHosts = group.state().shards().stream()
                 .filter(Shard::isStandalone)
                 .flatMap(shard -> shard.nodes().stream())
                 .sorted(NODES_WITH_ID_FIRST)
                 .map(NodeEntry::getHost)
                 .distinct()
                 .toList();
-        var members = otherMembers().stream().map(HostAndPort::host).distinct().toList();
-        var hosts = List.of(members, nodes);
-        if (hosts.equals(lastAddressCheckHosts) && System.nanoTime() - addressCheckedAtNs < ADDRESS_CHECK_PERIOD_NS) {
+        var memberHosts =
+                otherMembers().stream().map(HostAndPort::host).distinct().toList();
+        var memberAndNodeHosts = List.of(memberHosts, nodeHosts);
+        if (memberAndNodeHosts.equals(hostsAtLastAddressCheck)
+                && System.nanoTime() - addressCheckedAtNs < ADDRESS_CHECK_PERIOD_NS) {
             return;
         }
-        lastAddressCheckHosts = hosts;
+        hostsAtLastAddressCheck = memberAndNodeHosts;
         addressCheckedAtNs = System.nanoTime();
         initialGroup
                 .ownAddressSearch()
-                .find(group.selfAddress(), members, nodes)
+                .find(group.selfAddress(), memberHosts, nodeHosts)
                 .filter(address -> !address.equals(group.selfAddress()))
                 .ifPresent(address -> {
                     events.logNotice("This sentinel announces itself as " + address);
@@ -226,13 +229,13 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Makes this sentinel a member, adds it to the state, and proposes its configuration, as far as that is not done.
     private void joinAndProposeConfiguration() throws IOException {
-        if (!initialGroup.usesDiscovery() && group.isUnknownToLeader()) {
-            enterGroup();
+        if (!initialGroup.usesDiscovery() && group.isSelfMissingFromRaftConfig()) {
+            addSelfToRaftGroup();
         }
-        if (!group.isUnknownToLeader()) {
-            wasAccepted = true;
+        if (!group.isSelfMissingFromRaftConfig()) {
+            wasAcceptedIntoGroup = true;
         }
-        if (!group.state().sentinels().contains(ownEntry.get())) {
+        if (!group.state().sentinels().contains(ownSentinelEntry.get())) {
             if (!isNewToGroup && !initialGroup.usesDiscovery() && isSelfReplaced()) {
                 throw new IOException("the group has removed this sentinel while it was down");
             }
@@ -240,13 +243,13 @@ final class Membership implements StateListener, AutoCloseable {
             if (group.isChangingMembers()) {
                 throw new IOException("the group is still changing its members");
             }
-            var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setJoin(ownEntry.get()));
-            if (!outcome.getAccepted() && ownEntry.get().getInNode()) {
+            var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setJoin(ownSentinelEntry.get()));
+            if (!outcome.getAccepted() && ownSentinelEntry.get().getInNode()) {
                 startAddressExchange(); // the leader may know only a former address
                 throw new IOException(outcome.getReason());
             }
         }
-        if (hasProposedConfiguration) {
+        if (hasRunJoinCallback) {
             return;
         }
         if (isNewToGroup) {
@@ -254,37 +257,37 @@ final class Membership implements StateListener, AutoCloseable {
         }
         if (!hasJoined) {
             hasJoined = true;
-            wasAccepted = true;
+            wasAcceptedIntoGroup = true;
             events.logNotice("Joined the group of " + group.memberAddresses().size() + " sentinels");
         }
         onJoined.onJoined(group);
-        hasProposedConfiguration = true;
+        hasRunJoinCallback = true;
     }
 
     /// Joins the group and replaces the members that are down and not in this sentinel's list.
     ///
     /// If the list is longer, a group of one accepts two new members at once, because a group of two is less
     /// available. Both may send the request; the group accepts only one.
-    private void enterGroup() throws IOException {
-        var existing = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
-        if (existing.isEmpty()) {
+    private void addSelfToRaftGroup() throws IOException {
+        var currentMembers = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
+        if (currentMembers.isEmpty()) {
             throw new IOException("no other sentinel answers");
         }
-        var own = group.selfAsPeer();
-        if (existing.stream().anyMatch(peer -> peer.id().equals(own.id()))) {
+        var ownPeer = group.selfAsPeer();
+        if (currentMembers.stream().anyMatch(peer -> peer.id().equals(ownPeer.id()))) {
             throw new IOException("accepted, waiting for the group's leader");
         }
-        var next = new ArrayList<>(existing);
-        next.removeIf(peer -> groupSearch.mayReplaceMember(peer.address()));
-        next.add(own);
-        boolean isPair = initialGroup.memberSource() == InitialGroup.Origin.CONFIGURATION
+        var newMembers = new ArrayList<>(currentMembers);
+        newMembers.removeIf(peer -> groupSearch.mayReplaceMember(peer.address()));
+        newMembers.add(ownPeer);
+        boolean isConfiguredAsPair = initialGroup.memberSource() == InitialGroup.Origin.CONFIGURATION
                 && groupSearch.otherSentinels().size() == 1;
-        if (next.size() == 2 && !isPair) {
-            next.add(groupSearch.findSentinelsWithoutGroup().stream()
+        if (newMembers.size() == 2 && !isConfiguredAsPair) {
+            newMembers.add(groupSearch.findSentinelsWithoutGroup().stream()
                     .findFirst()
                     .orElseThrow(() -> new IOException("waiting for a third sentinel")));
         }
-        group.changeMembers(existing, next);
+        group.changeMembers(currentMembers, newMembers);
         events.logNotice("joined the group with a new data directory");
     }
 
@@ -293,22 +296,22 @@ final class Membership implements StateListener, AutoCloseable {
     ///
     /// @return empty if the sentinels are all new
     private List<Peer> awaitGroupToEnter() throws IOException, InterruptedException {
-        var self = group.selfAddress();
-        var limit = initialGroup.memberSource() == InitialGroup.Origin.NODE
+        var ownAddress = group.selfAddress();
+        var waitLimit = initialGroup.memberSource() == InitialGroup.Origin.NODE
                 ? WaitLimit.startingNow(EMBEDDED_JOIN_TIMEOUT)
                 : WaitLimit.NONE;
         // A node names other sentinels only if they have a group, so its sentinel must not create a second one.
-        var existing = initialGroup.memberSource() == InitialGroup.Origin.OPERATOR
+        var currentMembers = initialGroup.memberSource() == InitialGroup.Origin.OPERATOR
                 ? groupSearch.awaitGroup(events)
                 : groupSearch.awaitGroupOrAllPeersNew(
-                        events, initialGroup.memberSource() != InitialGroup.Origin.NODE, limit);
+                        events, initialGroup.memberSource() != InitialGroup.Origin.NODE, waitLimit);
         var lastWarning = "";
-        while (existing.stream().anyMatch(peer -> peer.address().equals(self))) {
-            limit.throwIfExceeded();
+        while (currentMembers.stream().anyMatch(peer -> peer.address().equals(ownAddress))) {
+            waitLimit.throwIfExceeded();
             try {
                 ControlGroup.removeFormerPeer(
-                        existing,
-                        peer -> peer.address().equals(self),
+                        currentMembers,
+                        peer -> peer.address().equals(ownAddress),
                         other -> channels.channelToSentinel(other.host(), other.port()));
             } catch (IOException noMajority) {
                 if (lastWarning.isEmpty()) {
@@ -318,21 +321,21 @@ final class Membership implements StateListener, AutoCloseable {
                 }
                 Thread.sleep(RETRY_DELAY_MS);
             }
-            var now = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
-            existing = now.isEmpty() ? existing : now;
+            var latestMembers = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
+            currentMembers = latestMembers.isEmpty() ? currentMembers : latestMembers;
         }
-        return existing;
+        return currentMembers;
     }
 
     /// Whether all members that answer say that this sentinel is not in the group. Compares ids, because the members
     /// may know this sentinel by a former address.
     private boolean isSelfReplaced() {
-        var groups = new GroupSearch(otherMembers(), List.of(), channels)
+        var reportedMemberLists = new GroupSearch(otherMembers(), List.of(), channels)
                 .askAllForMembers().values().stream()
                         .filter(peers -> !peers.isEmpty())
                         .toList();
-        return !groups.isEmpty()
-                && groups.stream()
+        return !reportedMemberLists.isEmpty()
+                && reportedMemberLists.stream()
                         .flatMap(List::stream)
                         .noneMatch(peer -> peer.id().equals(group.selfAsPeer().id()));
     }
@@ -341,10 +344,10 @@ final class Membership implements StateListener, AutoCloseable {
     /// sentinel that joined at the same time may not be in the local list of members yet, but it answers, so its
     /// entry stays.
     private void removeReplacedSentinels() throws IOException {
-        for (var former : group.state().sentinels()) {
-            var member = new HostAndPort(former.getHost(), former.getPort());
+        for (var registeredSentinel : group.state().sentinels()) {
+            var member = new HostAndPort(registeredSentinel.getHost(), registeredSentinel.getPort());
             if (!group.memberAddresses().contains(member) && groupSearch.mayReplaceMember(member)) {
-                group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(former.getId()));
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(registeredSentinel.getId()));
             }
         }
     }
@@ -360,18 +363,21 @@ final class Membership implements StateListener, AutoCloseable {
     /// have changed, the members cannot reach each other before this exchange.
     private void exchangeAddresses() {
         try {
-            while (!isClosed && !group.isRemoved()) {
-                var others = new GroupSearch(currentMemberAddresses(), List.of(), channels)
-                        .askAllForAddresses(group.selfAsPeer());
-                others.forEach(group::updatePeerAddress);
-                var answered = others.stream().map(Peer::address).toList();
+            while (!isClosed && !group.isSelfRemoved()) {
+                var respondingPeers = new GroupSearch(currentMemberAddresses(), List.of(), channels)
+                        .exchangeAddressesWithAll(group.selfAsPeer());
+                respondingPeers.forEach(group::updatePeerAddress);
+                var respondingAddresses =
+                        respondingPeers.stream().map(Peer::address).toList();
                 if (group.isLeader()
-                        || group.leaderAddress().map(answered::contains).orElse(false)) {
+                        || group.leaderAddress()
+                                .map(respondingAddresses::contains)
+                                .orElse(false)) {
                     return;
                 }
                 Thread.sleep(RETRY_DELAY_MS);
             }
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } finally {
             isExchangingAddresses.set(false);
@@ -382,14 +388,14 @@ final class Membership implements StateListener, AutoCloseable {
         return switch (initialGroup.memberSource()) {
             case DISCOVERY -> otherMembers();
             case CONFIGURATION, OPERATOR -> groupSearch.otherSentinels();
-            case NODE -> initialGroup.currentAddresses().get();
+            case NODE -> initialGroup.currentMemberAddresses().get();
         };
     }
 
     @Override
     public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
         stateChangeSignal.release();
-        if (entry.getPart().equals(ownEntry.get().getId())) {
+        if (entry.getPart().equals(ownSentinelEntry.get().getId())) {
             rejoinTask.requestRun();
         }
     }
@@ -398,8 +404,8 @@ final class Membership implements StateListener, AutoCloseable {
     /// time.
     private void rejoinClusterMap() {
         try {
-            if (!isClosed && !group.isRemoved() && !isSelfReplaced()) {
-                group.commitAndAwaitApplied(ControlEntry.newBuilder().setJoin(ownEntry.get()));
+            if (!isClosed && !group.isSelfRemoved() && !isSelfReplaced()) {
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setJoin(ownSentinelEntry.get()));
             }
         } catch (IOException noMajority) {
             events.logNotice(
@@ -408,8 +414,8 @@ final class Membership implements StateListener, AutoCloseable {
     }
 
     /// Whether the group has accepted this sentinel since it started, and has removed it again.
-    boolean wasRemoved() {
-        return wasAccepted && group.isRemoved();
+    boolean wasRemovedFromGroup() {
+        return wasAcceptedIntoGroup && group.isSelfRemoved();
     }
 
     /// Closes the group first, because an interrupt must not hit Ratis while it starts.
@@ -420,7 +426,7 @@ final class Membership implements StateListener, AutoCloseable {
         try {
             group.close();
         } finally {
-            joinThread.interrupt();
+            membershipThread.interrupt();
         }
     }
 }

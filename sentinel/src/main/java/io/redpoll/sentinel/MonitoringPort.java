@@ -39,10 +39,10 @@ final class MonitoringPort implements AutoCloseable {
     }
 
     /// Adds the metrics and health checks that are available once the sentinel has started.
-    void monitorStartedSentinel(ControlPlane startedPlane, SentinelRespServer respServer) {
+    void monitorStartedSentinel(ControlPlane startedControlPlane, SentinelRespServer respServer) {
         metricsPage.addCollector(new InfoMetrics(respServer::infoLines));
-        metricsPage.addCollector(new SentinelMetrics(startedPlane, respServer));
-        controlPlane = startedPlane;
+        metricsPage.addCollector(new SentinelMetrics(startedControlPlane, respServer));
+        controlPlane = startedControlPlane;
     }
 
     /// Metrics that are available even before the group is found.
@@ -61,11 +61,13 @@ final class MonitoringPort implements AutoCloseable {
     }
 
     private List<String> readinessProblems() {
-        var started = controlPlane;
-        if (started == null) {
+        var startedControlPlane = controlPlane;
+        if (startedControlPlane == null) {
             return List.of("the other sentinels have not been found yet");
         }
-        return started.group().leaderAddress().isPresent() ? List.of() : List.of("the sentinels have no leader");
+        return startedControlPlane.controlGroup().leaderAddress().isPresent()
+                ? List.of()
+                : List.of("the sentinels have no leader");
     }
 
     @Override

@@ -26,12 +26,12 @@ final class OwnAddress {
 
     /// The announced address; otherwise the configured peer that is on this machine; otherwise a guess.
     static HostAndPort resolve(SentinelConfig config) throws SocketException {
-        int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
-        var announced = config.announceHost();
-        if (announced != null) {
-            return new HostAndPort(announced, port);
+        int port = config.announcePort() > 0 ? config.announcePort() : config.peerPort();
+        var announcedHost = config.announceHost();
+        if (announcedHost != null) {
+            return new HostAndPort(announcedHost, port);
         }
-        for (var peer : config.peers()) {
+        for (var peer : config.configuredPeers()) {
             if (peer.port() == port && isThisMachine(peer.host())) {
                 return peer;
             }
@@ -39,19 +39,20 @@ final class OwnAddress {
         return new HostAndPort(guessHost(config), port);
     }
 
-    /// The announced address if there is one. Otherwise `askedHost`, at which an operator has reached this sentinel,
-    /// unless that is a loopback address and some of the other sentinels are on other machines.
+    /// The announced address if there is one. Otherwise `contactedHost`, at which an operator has reached this
+    /// sentinel, unless that is a loopback address and some of the other sentinels are on other machines.
     ///
-    /// @param others the sentinels that must reach this one
-    static HostAndPort resolve(SentinelConfig config, String askedHost, List<HostAndPort> others)
+    /// @param otherSentinels the sentinels that must reach this one
+    static HostAndPort resolve(SentinelConfig config, String contactedHost, List<HostAndPort> otherSentinels)
             throws SocketException {
-        int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
-        var announced = config.announceHost();
-        if (announced != null) {
-            return new HostAndPort(announced, port);
+        int port = config.announcePort() > 0 ? config.announcePort() : config.peerPort();
+        var announcedHost = config.announceHost();
+        if (announcedHost != null) {
+            return new HostAndPort(announcedHost, port);
         }
-        boolean isReachable = !isLoopback(askedHost) || others.stream().allMatch(other -> isLoopback(other.host()));
-        return new HostAndPort(isReachable ? askedHost : findExternalAddress(), port);
+        boolean isReachableByOthers =
+                !isLoopback(contactedHost) || otherSentinels.stream().allMatch(other -> isLoopback(other.host()));
+        return new HostAndPort(isReachableByOthers ? contactedHost : findExternalAddress(), port);
     }
 
     /// The address from which this machine reaches the other members, or else the first of `nodeHosts` that is not
@@ -60,10 +61,10 @@ final class OwnAddress {
     /// Members come first, because a master may be on a network that they cannot reach, such as a Docker bridge.
     ///
     /// @param currentAddress stays if it leads to any member. Otherwise members could swap networks for ever
-    static Optional<HostAndPort> findByRoutes(
+    static Optional<HostAndPort> findByProbingRoutes(
             SentinelConfig config, HostAndPort currentAddress, List<String> memberHosts, List<String> nodeHosts) {
         long deadlineNs = System.nanoTime() + HostLookups.STARTUP_LOOKUPS_NS_MAX;
-        int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
+        int port = config.announcePort() > 0 ? config.announcePort() : config.peerPort();
         return Optional.ofNullable(config.announceHost())
                 .or(() -> chooseSourceHost(
                         currentAddress.host(), memberHosts, nodeHosts, host -> probeRoute(config, host, deadlineNs)))
@@ -76,17 +77,20 @@ final class OwnAddress {
 
     /// Asks for as few routes as possible, because each may need a name lookup.
     static Optional<String> chooseSourceHost(
-            String currentHost, List<String> members, List<String> nodes, Function<String, Optional<Route>> routes) {
-        var first = Optional.<String>empty();
-        for (var member : members) {
-            var source = routes.apply(member).filter(Route::isRemote).map(Route::sourceAddress);
-            if (source.filter(currentHost::equals).isPresent()) {
-                return source;
+            String currentHost,
+            List<String> memberHosts,
+            List<String> nodeHosts,
+            Function<String, Optional<Route>> routeProbe) {
+        var firstRemoteSource = Optional.<String>empty();
+        for (var member : memberHosts) {
+            var sourceAddress = routeProbe.apply(member).filter(Route::isRemote).map(Route::sourceAddress);
+            if (sourceAddress.filter(currentHost::equals).isPresent()) {
+                return sourceAddress;
             }
-            first = first.or(() -> source);
+            firstRemoteSource = firstRemoteSource.or(() -> sourceAddress);
         }
-        return first.or(() -> Stream.concat(nodes.stream(), members.stream())
-                .flatMap(host -> routes.apply(host).stream())
+        return firstRemoteSource.or(() -> Stream.concat(nodeHosts.stream(), memberHosts.stream())
+                .flatMap(host -> routeProbe.apply(host).stream())
                 .map(Route::sourceAddress)
                 .findFirst());
     }
@@ -97,12 +101,12 @@ final class OwnAddress {
         try (var socket = new DatagramSocket()) {
             var destination = HostLookups.FOR_KNOWN_HOSTS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
             socket.connect(destination);
-            var source = socket.getLocalAddress();
-            if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScopeId(source)) {
+            var sourceAddress = socket.getLocalAddress();
+            if (sourceAddress.isLoopbackAddress() || sourceAddress.isAnyLocalAddress() || needsScopeId(sourceAddress)) {
                 return Optional.empty();
             }
-            return restrictToBindAddresses(config, withoutScopeId(source.getHostAddress()))
-                    .map(address -> new Route(address, !source.equals(destination.getAddress())));
+            return restrictToBindAddresses(config, withoutScopeId(sourceAddress.getHostAddress()))
+                    .map(address -> new Route(address, !sourceAddress.equals(destination.getAddress())));
         } catch (IOException noRoute) {
             return Optional.empty();
         }
@@ -113,11 +117,11 @@ final class OwnAddress {
         return address instanceof Inet6Address && address.isLinkLocalAddress();
     }
 
-    private static Optional<String> restrictToBindAddresses(SentinelConfig config, String source) {
-        var bound = BindAddresses.reachableHosts(config.bindAddresses());
-        return bound.contains(source) || bound.contains("0.0.0.0") || bound.contains("::")
-                ? Optional.of(source)
-                : bound.stream().filter(host -> !isLoopback(host)).findFirst();
+    private static Optional<String> restrictToBindAddresses(SentinelConfig config, String sourceAddress) {
+        var boundHosts = BindAddresses.reachableHosts(config.bindAddresses());
+        return boundHosts.contains(sourceAddress) || boundHosts.contains("0.0.0.0") || boundHosts.contains("::")
+                ? Optional.of(sourceAddress)
+                : boundHosts.stream().filter(host -> !isLoopback(host)).findFirst();
     }
 
     private static boolean isLoopback(String host) {
@@ -145,30 +149,30 @@ final class OwnAddress {
     /// Guesses the address at which others reach this machine: the first specific address in `bind`. Without one, it is
     /// the loopback address if all others are on this machine, and otherwise an external address.
     private static String guessHost(SentinelConfig config) throws SocketException {
-        var bound = BindAddresses.reachableHosts(config.bindAddresses()).stream()
+        var boundHost = BindAddresses.reachableHosts(config.bindAddresses()).stream()
                 .filter(address -> !address.equals("0.0.0.0") && !address.startsWith("::"))
                 .findFirst();
-        if (bound.isPresent()) {
-            return bound.get();
+        if (boundHost.isPresent()) {
+            return boundHost.get();
         }
         return areAllOthersOnLoopback(config) ? "127.0.0.1" : findExternalAddress();
     }
 
     /// Whether all configured masters and sentinels are named by a loopback address.
     static boolean areAllOthersOnLoopback(SentinelConfig config) {
-        var masters = config.masters().stream().flatMap(master -> {
+        var masterHosts = config.masters().stream().flatMap(master -> {
             var address = master.address();
             return address == null ? Stream.<String>empty() : Stream.of(address.host());
         });
-        return Stream.concat(masters, config.peers().stream().map(HostAndPort::host))
+        return Stream.concat(masterHosts, config.configuredPeers().stream().map(HostAndPort::host))
                 .allMatch(OwnAddress::isLoopback);
     }
 
     private static String findExternalAddress() throws SocketException {
         var addresses = new ArrayList<InetAddress>();
-        for (var network : NetworkInterface.networkInterfaces().toList()) {
-            if (!network.isLoopback() && network.isUp()) {
-                network.inetAddresses().forEach(addresses::add);
+        for (var networkInterface : NetworkInterface.networkInterfaces().toList()) {
+            if (!networkInterface.isLoopback() && networkInterface.isUp()) {
+                networkInterface.inetAddresses().forEach(addresses::add);
             }
         }
         return chooseExternalAddress(addresses);
@@ -187,7 +191,7 @@ final class OwnAddress {
 
     /// Java appends the name of the interface: `2001:db8::1%eth0`.
     private static String withoutScopeId(String address) {
-        int scope = address.indexOf('%');
-        return scope < 0 ? address : address.substring(0, scope);
+        int scopeSeparatorIndex = address.indexOf('%');
+        return scopeSeparatorIndex < 0 ? address : address.substring(0, scopeSeparatorIndex);
     }
 }

@@ -56,7 +56,7 @@ public final class Sentinel implements AutoCloseable {
     private static final String USAGE = "Usage: redpoll-sentinel /path/to/sentinel.conf [--directive value …]";
 
     /// Texts that the program prints instead of starting the server, keyed by the first command-line argument.
-    private static final Map<String, String> HELP_TEXTS =
+    private static final Map<String, String> HELP_TEXT_BY_OPTION =
             Map.of("-v", Version.VERSION_LINE, "--version", Version.VERSION_LINE, "-h", USAGE, "--help", USAGE);
 
     private final @Nullable MonitoringPort monitoringPort;
@@ -64,9 +64,9 @@ public final class Sentinel implements AutoCloseable {
     private final PeerServer peerServer = new PeerServer(MESSAGE_BYTES_MAX);
     private final ControlPlane controlPlane;
     private final SentinelRespServer respServer;
-    private final FileUpdates fileUpdates;
+    private final FileUpdates configFileUpdates;
     private final @Nullable Thread clusterCreationThread;
-    private final Thread knownReplicasThread;
+    private final Thread replicaDiscoveryThread;
 
     /// Starts everything, and returns when clients are served. Does not wait for other sentinels.
     ///
@@ -77,69 +77,69 @@ public final class Sentinel implements AutoCloseable {
 
     /// Like [#Sentinel(SentinelConfig, SentinelLog)].
     ///
-    /// @param loopWatch the monitor to which this sentinel adds its event loops
+    /// @param eventLoopWatchdog the monitor to which this sentinel adds its event loops
     /// @param restartToJoinGroup restarts this sentinel under a given address, so that it can join another group,
     ///     and returns at once; null if a restart is not possible
     Sentinel(
             SentinelConfig config,
             SentinelLog log,
-            LoopWatch loopWatch,
+            LoopWatch eventLoopWatchdog,
             @Nullable Consumer<HostAndPort> restartToJoinGroup)
             throws IOException, InterruptedException {
         try {
-            tls.configure(config.tls());
-        } catch (TlsException wrong) {
-            throw new IOException(wrong.getMessage(), wrong);
+            tls.configure(config.tlsConfig());
+        } catch (TlsException failure) {
+            throw new IOException(failure.getMessage(), failure);
         }
         log.configure(config.directives().config().subscribe(ProcessConfig::of, log::configure));
         var events = new Events(log);
-        monitoringPort = openMonitoringPort(config.metrics(), loopWatch, log);
-        var id = Identity.loadOrCreate(config.directory(), config.sentinelId());
-        var logins = new ConfiguredLogins(config);
-        fileUpdates = new FileUpdates(config.configRewrite(), id, events);
-        var assigned = AssignedGroup.loadFrom(config.directory());
-        HostAndPort self;
-        InitialGroup initial;
-        if (assigned == null) {
-            self = OwnAddress.resolve(config);
-            initial = InitialGroup.fromConfig(config, self);
+        monitoringPort = openMonitoringPort(config.metricsConfig(), eventLoopWatchdog, log);
+        var sentinelId = Identity.loadOrCreate(config.directory(), config.sentinelId());
+        var peerCredentials = new ConfiguredLogins(config);
+        configFileUpdates = new FileUpdates(config.configRewrite(), sentinelId, events);
+        var assignedGroup = AssignedGroup.loadFrom(config.directory());
+        HostAndPort ownAddress;
+        InitialGroup initialGroup;
+        if (assignedGroup == null) {
+            ownAddress = OwnAddress.resolve(config);
+            initialGroup = InitialGroup.fromConfig(config, ownAddress);
         } else {
-            var group = assigned.withConfiguredAddresses(config);
-            self = group.ownAddress();
-            initial = prepareAssignedGroup(group, config, log, events);
+            var group = assignedGroup.withConfiguredAddresses(config);
+            ownAddress = group.ownAddress();
+            initialGroup = prepareAssignedGroup(group, config, log, events);
         }
-        log.notice("Sentinel ID is " + id);
-        var proposals = new FileProposals(config, events, fileUpdates);
+        log.notice("Sentinel ID is " + sentinelId);
+        var configFileProposals = new FileProposals(config, events, configFileUpdates);
         controlPlane = new ControlPlane(
-                id,
+                sentinelId,
                 config.directory(),
-                self,
+                ownAddress,
                 peerServer,
-                logins,
+                peerCredentials,
                 tls,
-                initial,
+                initialGroup,
                 config.raftTiming(),
                 events,
-                proposals::proposeConfiguredMasters);
+                configFileProposals::proposeConfiguredMasters);
         if (restartToJoinGroup != null) {
             controlPlane.attachmentService().setReleaseHandler(request -> {
-                var next = ownAddressFor(config, request);
-                restartToJoinGroup.accept(next);
-                return next;
+                var newOwnAddress = ownAddressFor(config, request);
+                restartToJoinGroup.accept(newOwnAddress);
+                return newOwnAddress;
             });
         }
-        controlPlane.group().addListener(logins);
+        controlPlane.controlGroup().addListener(peerCredentials);
         try {
             respServer = new SentinelRespServer(
-                    config, controlPlane, peerServer, tls, events, loopWatch, Sentinel::exitInBackground);
-        } catch (IOException wrong) {
+                    config, controlPlane, peerServer, tls, events, eventLoopWatchdog, Sentinel::exitInBackground);
+        } catch (IOException failure) {
             controlPlane.close();
-            throw wrong;
+            throw failure;
         }
         clusterCreationThread = startClusterCreation(config, events);
-        knownReplicasThread = Thread.ofVirtual()
+        replicaDiscoveryThread = Thread.ofVirtual()
                 .name("known replicas")
-                .start(new KnownReplicas(config.knownReplicas(), controlPlane, events));
+                .start(new KnownReplicas(config.knownReplicasByMaster(), controlPlane, events));
         try {
             controlPlane.loadOrCreateGroup();
             respServer.listen();
@@ -148,11 +148,11 @@ public final class Sentinel implements AutoCloseable {
             throw failed;
         }
         controlPlane.start();
-        loopWatch.addLoops(List.of(controlPlane.channels().probeLoop()));
+        eventLoopWatchdog.addLoops(List.of(controlPlane.channels().probeLoop()));
         if (monitoringPort != null) {
             monitoringPort.monitorStartedSentinel(controlPlane, respServer);
         }
-        log.notice("Running mode=sentinel, port=" + config.mainPort() + ".");
+        log.notice("Running mode=sentinel, port=" + config.peerPort() + ".");
     }
 
     /// Exits on another thread, because the shutdown hook waits for the event loop that runs SHUTDOWN.
@@ -191,12 +191,12 @@ public final class Sentinel implements AutoCloseable {
     /// Opens the monitoring port. Returns null if it is disabled, or if another process listens on it: a sentinel
     /// without metrics is better than no sentinel.
     private static @Nullable MonitoringPort openMonitoringPort(
-            MetricsConfig config, LoopWatch loopWatch, SentinelLog log) throws IOException {
+            MetricsConfig config, LoopWatch eventLoopWatchdog, SentinelLog log) throws IOException {
         if (config.port() == 0) {
             return null;
         }
         try {
-            return new MonitoringPort(config, loopWatch);
+            return new MonitoringPort(config, eventLoopWatchdog);
         } catch (IOException e) {
             if (!BindAddresses.isPortInUseError(e)) {
                 throw new IOException("Could not listen on port " + config.port() + " (metrics): " + e.getMessage(), e);
@@ -209,14 +209,14 @@ public final class Sentinel implements AutoCloseable {
     }
 
     private @Nullable Thread startClusterCreation(SentinelConfig config, Events events) {
-        var size = config.newClusterSize();
-        return size == null
+        var newClusterSize = config.newClusterSize();
+        return newClusterSize == null
                 ? null
                 : Thread.ofVirtual()
                         .name("cluster creation")
                         .start(new ClusterCreation(
-                                size,
-                                controlPlane.group(),
+                                newClusterSize,
+                                controlPlane.controlGroup(),
                                 controlPlane.controlService(),
                                 controlPlane.channels(),
                                 events));
@@ -228,11 +228,11 @@ public final class Sentinel implements AutoCloseable {
         if (clusterCreationThread != null) {
             clusterCreationThread.interrupt();
         }
-        knownReplicasThread.interrupt();
+        replicaDiscoveryThread.interrupt();
         respServer.close();
         peerServer.close();
         controlPlane.close();
-        fileUpdates.close();
+        configFileUpdates.close();
         if (monitoringPort != null) {
             monitoringPort.close();
         }
@@ -242,24 +242,24 @@ public final class Sentinel implements AutoCloseable {
     public static void main(String[] arguments) {
         DnsCacheSettings.disableNegativeCache();
         Cores.limitThreadPools();
-        if (arguments.length > 0 && HELP_TEXTS.containsKey(arguments[0])) {
-            System.out.println(HELP_TEXTS.get(arguments[0]));
+        if (arguments.length > 0 && HELP_TEXT_BY_OPTION.containsKey(arguments[0])) {
+            System.out.println(HELP_TEXT_BY_OPTION.get(arguments[0]));
             return;
         }
-        var file = new SentinelFile();
+        var configFile = new SentinelFile();
         try {
-            var config = file.read(ConfigSources.read(List.of(arguments), "", System.getenv()));
-            var systemd = ServiceManager.of(config.process().supervisionMode());
-            if (config.process().isDaemon() && !systemd.isNotifyingSystemd() && !Daemon.isBackgroundProcess()) {
+            var config = configFile.read(ConfigSources.read(List.of(arguments), "", System.getenv()));
+            var systemd = ServiceManager.of(config.processConfig().supervisionMode());
+            if (config.processConfig().isDaemon() && !systemd.isNotifyingSystemd() && !Daemon.isBackgroundProcess()) {
                 System.exit(Daemon.startInBackground(new byte[0]));
             }
-            var data = DataDirectory.openAndLock(config);
-            LOCKED_DIRECTORY.set(data);
-            run(config.withDirectory(data.path()), file.ignoredDirectives(), systemd);
-        } catch (ConfigFileException wrong) {
-            System.err.println(wrong.fullReport());
+            var dataDirectory = DataDirectory.openAndLock(config);
+            LOCKED_DIRECTORY.set(dataDirectory);
+            run(config.withDirectory(dataDirectory.path()), configFile.ignoredDirectives(), systemd);
+        } catch (ConfigFileException failure) {
+            System.err.println(failure.fullReport());
             System.exit(EXIT_FAILURE);
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             System.exit(EXIT_FAILURE);
         } catch (IOException failed) {
             System.err.println("Fatal: " + failed.getMessage());
@@ -270,41 +270,42 @@ public final class Sentinel implements AutoCloseable {
     /// The start counts as successful before the other sentinels are found, because they may be started after this one.
     private static void run(SentinelConfig config, List<String> ignoredDirectives, ServiceManager systemd)
             throws IOException, InterruptedException {
-        var log = new SentinelLog(openLogOutput(config.process().logFile()), Clock.system(ZoneId.systemDefault()));
-        log.configure(config.process());
+        var log =
+                new SentinelLog(openLogOutput(config.processConfig().logFile()), Clock.system(ZoneId.systemDefault()));
+        log.configure(config.processConfig());
         log.redirectLibraryLogs();
         RedisLogFormatter.logUncaughtExceptions();
         log.notice("The data of this sentinel is in " + config.directory());
         if (!ignoredDirectives.isEmpty()) {
             log.notice("Directives without effect: " + String.join(", ", ignoredDirectives));
         }
-        if (ServiceManager.isSupervisorMissing(config.process().supervisionMode())) {
-            log.warning("supervised " + config.process().supervisionMode()
+        if (ServiceManager.isSupervisorMissing(config.processConfig().supervisionMode())) {
+            log.warning("supervised " + config.processConfig().supervisionMode()
                     + " has no effect: systemd has not started this process");
         }
-        var loops = new LoopWatch(MonotonicClock.SYSTEM);
-        systemd.startReporting(() -> "", loops::checkResponsiveAndProbe);
+        var eventLoopWatchdog = new LoopWatch(MonotonicClock.SYSTEM);
+        systemd.startReporting(() -> "", eventLoopWatchdog::checkResponsiveAndProbe);
         systemd.reportReady("Starting");
         if (Daemon.isBackgroundProcess()) {
             Daemon.reportReady();
         }
-        var sentinel = new SentinelProcess(config, log, loops);
-        sentinel.start();
+        var sentinelProcess = new SentinelProcess(config, log, eventLoopWatchdog);
+        sentinelProcess.start();
         systemd.reportReady("Running");
         HeapCleaner.start();
-        if (!config.process().pidFile().isEmpty()) {
-            writePid(Path.of(config.process().pidFile()), log);
+        if (!config.processConfig().pidFile().isEmpty()) {
+            writePidFile(Path.of(config.processConfig().pidFile()), log);
         }
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
             systemd.reportStopping();
-            shutDownAndHalt(sentinel, config, log);
+            shutDownAndHalt(sentinelProcess, config, log);
         }));
     }
 
     /// Writes the pid file. A failure is not fatal: a sentinel without a pid file is better than no sentinel.
-    private static void writePid(Path file, SentinelLog log) {
+    private static void writePidFile(Path pidFile, SentinelLog log) {
         try {
-            Files.writeString(file, ProcessHandle.current().pid() + "\n");
+            Files.writeString(pidFile, ProcessHandle.current().pid() + "\n");
         } catch (IOException e) {
             log.warning("Cannot write the pid file, continuing without it: " + ErrorText.of(e));
         }
@@ -317,16 +318,16 @@ public final class Sentinel implements AutoCloseable {
     }
 
     /// Ends with status 0 after SIGTERM, as Redis does.
-    private static void shutDownAndHalt(SentinelProcess sentinel, SentinelConfig config, SentinelLog log) {
+    private static void shutDownAndHalt(SentinelProcess sentinelProcess, SentinelConfig config, SentinelLog log) {
         log.warning("Sentinel is now exiting");
         try {
-            sentinel.close();
-            if (!config.process().pidFile().isEmpty()) {
-                Files.deleteIfExists(Path.of(config.process().pidFile()));
+            sentinelProcess.close();
+            if (!config.processConfig().pidFile().isEmpty()) {
+                Files.deleteIfExists(Path.of(config.processConfig().pidFile()));
             }
         } catch (IOException failed) {
             log.warning("Closing failed: " + failed.getMessage());
         }
-        Runtime.getRuntime().halt(sentinel.exitStatus());
+        Runtime.getRuntime().halt(sentinelProcess.exitStatus());
     }
 }

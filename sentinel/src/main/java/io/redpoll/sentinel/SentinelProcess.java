@@ -33,28 +33,28 @@ final class SentinelProcess implements AutoCloseable {
 
     /// Starts the sentinel, and returns when it serves clients.
     void start() throws IOException, InterruptedException {
-        var started = new Sentinel(config, log, eventLoopWatchdog, this::restartToJoinGroup);
+        var startedSentinel = new Sentinel(config, log, eventLoopWatchdog, this::restartToJoinGroup);
         synchronized (this) {
-            sentinel = started;
+            sentinel = startedSentinel;
             notifyAll();
         }
     }
 
-    private synchronized void restartToJoinGroup(HostAndPort self) {
+    private synchronized void restartToJoinGroup(HostAndPort newOwnAddress) {
         if (!isRestarting) {
             isRestarting = true;
             // Not a daemon thread: while the sentinel restarts, no other thread keeps the process alive.
-            Thread.ofPlatform().daemon(false).name("release").start(() -> restart(self));
+            Thread.ofPlatform().daemon(false).name("release").start(() -> restart(newOwnAddress));
         }
     }
 
-    private void restart(HostAndPort self) {
+    private void restart(HostAndPort newOwnAddress) {
         try {
             awaitStart();
             close();
             awaitFreeHeap();
             config.directives().config().removeListeners();
-            AssignedGroup.clearAssignment(config.directory(), self);
+            AssignedGroup.saveEmptyAssignment(config.directory(), newOwnAddress);
             synchronized (this) {
                 isRestarting = false;
             }
@@ -62,15 +62,15 @@ final class SentinelProcess implements AutoCloseable {
         } catch (IOException | RuntimeException failed) {
             log.warning("Fatal: " + ErrorText.of(failed));
             exitWithFailure();
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             exitWithFailure();
         }
     }
 
     /// Work that a former sentinel has begun keeps all its data in the heap until it ends.
     private static void awaitFreeHeap() throws InterruptedException {
-        long bytes = Runtime.getRuntime().maxMemory() / 4;
-        for (int seconds = 0; seconds < HEAP_WAIT_SECONDS_MAX && !MeasuredHeap.hasRoom(bytes); seconds++) {
+        long requiredFreeBytes = Runtime.getRuntime().maxMemory() / 4;
+        for (int seconds = 0; seconds < HEAP_WAIT_SECONDS_MAX && !MeasuredHeap.hasRoom(requiredFreeBytes); seconds++) {
             TimeUnit.SECONDS.sleep(1);
         }
     }
@@ -93,13 +93,13 @@ final class SentinelProcess implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Sentinel running;
+        Sentinel runningSentinel;
         synchronized (this) {
-            running = sentinel;
+            runningSentinel = sentinel;
             sentinel = null;
         }
-        if (running != null) {
-            running.close();
+        if (runningSentinel != null) {
+            runningSentinel.close();
         }
     }
 }

@@ -17,8 +17,9 @@ final class StateCharge implements StateListener, AutoCloseable {
     @Override
     public synchronized void onApplied(ControlState before, ControlState after, ControlEntry entry) {
         if (!isClosed) {
-            long bytes = StateLimits.estimateHeapBytes(after.snapshot()) - heapAccount.bytesMax() / 4;
-            heapAccount.forceCharge(Math.clamp(bytes, 0, heapAccount.bytesMax() / 2) - heapAccount.usedBytes());
+            long bytesAboveAllowance = StateLimits.estimateHeapBytes(after.snapshot()) - heapAccount.bytesMax() / 4;
+            heapAccount.forceCharge(
+                    Math.clamp(bytesAboveAllowance, 0, heapAccount.bytesMax() / 2) - heapAccount.usedBytes());
         }
     }
 

@@ -18,12 +18,12 @@ interface WaitLimit {
 
     /// A limit that begins now.
     static WaitLimit startingNow(Duration timeout) {
-        long beganNs = System.nanoTime();
+        long startedAtNs = System.nanoTime();
         return () -> {
             if (Context.current().isCancelled()) {
                 throw new InterruptedException("the call that has asked for this sentinel has ended");
             }
-            if (System.nanoTime() - beganNs >= timeout.toNanos()) {
+            if (System.nanoTime() - startedAtNs >= timeout.toNanos()) {
                 throw new SocketTimeoutException(
                         "the other sentinels have not accepted it within " + timeout.toSeconds() + " s");
             }

@@ -45,7 +45,7 @@ class AssignedGroupTest {
     /// Otherwise `attach` would tell the group an address where nobody reaches this sentinel.
     @Test
     void waitingSentinelUsesItsCurrentAddress() throws Exception {
-        AssignedGroup.clearAssignment(directory, FORMER);
+        AssignedGroup.saveEmptyAssignment(directory, FORMER);
         var waiting = Objects.requireNonNull(AssignedGroup.loadFrom(directory)).withConfiguredAddresses(config());
         assertEquals(new AssignedGroup(PRESENT, List.of()), waiting);
     }

@@ -49,7 +49,7 @@ class ChannelLimitsTest {
 
     @Test
     void channelsToAddressesOutsideTheStateAreClosed() {
-        channels.keepChannelsOfKnownPeers(this::state, 10);
+        channels.configureChannelRetention(this::state, 10);
         var ofMaster = channels.channelToSentinel(master.host(), master.port());
         var ofStranger = channels.channelToSentinel("stranger", 1);
         for (int i = 0; i < 100; i++) {

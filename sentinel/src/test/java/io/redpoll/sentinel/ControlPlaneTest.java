@@ -99,7 +99,7 @@ class ControlPlaneTest {
         for (var sentinel : sentinels.all()) {
             Await.until(
                     "the master is heard",
-                    () -> sentinel.health().lastObservation(nodes.get(0).entry()) != null);
+                    () -> sentinel.healthMonitor().lastObservation(nodes.get(0).entry()) != null);
         }
         nodes.get(0).kill();
         Await.until("failover", nodes.get(2)::isMaster);
@@ -109,7 +109,7 @@ class ControlPlaneTest {
     @Test
     void raftFollowerStartsAnElectionWithoutATimeout() throws Exception {
         int leaderIndex = sentinels.leaderIndex();
-        var follower = sentinels.get((leaderIndex + 1) % 3).group();
+        var follower = sentinels.get((leaderIndex + 1) % 3).controlGroup();
         long term = follower.term();
         Await.until(
                 "a majority answers",
@@ -158,7 +158,7 @@ class ControlPlaneTest {
             return map.getShardsList().stream()
                             .allMatch(shard ->
                                     shard.getEpoch() > 0 && shard.getSlots(0).getFirst() > 0)
-                    && map.equals(sentinels.get(0).group().state().map());
+                    && map.equals(sentinels.get(0).controlGroup().state().map());
         });
 
         var known = mapAfter(first, updates.stream().skip(1).toList());
@@ -179,11 +179,11 @@ class ControlPlaneTest {
         sentinels.createCluster();
         var control = sentinels.get(0).controlService();
         watch(Announcement.newBuilder().setNode(NodeEntry.newBuilder().setId("e".repeat(40))));
-        Await.until("the node is known", () -> control.newNodes().size() == 1);
+        Await.until("the node is known", () -> control.nodesOutsideMap().size() == 1);
 
-        sentinels.get(1).group().keepOnlyMembers(sentinels.members.subList(1, 3));
+        sentinels.get(1).controlGroup().keepOnlyMembers(sentinels.members.subList(1, 3));
 
-        Await.until("the node is forgotten", () -> control.newNodes().isEmpty());
+        Await.until("the node is forgotten", () -> control.nodesOutsideMap().isEmpty());
     }
 
     @Test
@@ -198,7 +198,7 @@ class ControlPlaneTest {
 
         Await.until(
                 "its map is adopted",
-                () -> sentinels.any().group().state().node(node.id()).isPresent());
+                () -> sentinels.any().controlGroup().state().node(node.id()).isPresent());
     }
 
     private static ClusterMap mapOfOnly(NodeEntry node) {
@@ -303,11 +303,11 @@ class ControlPlaneTest {
         nodes.get(2).copy(nodes.get(0));
         long started = System.nanoTime();
         var follower = sentinels.all().stream()
-                .filter(sentinel -> !sentinel.group().isLeader())
+                .filter(sentinel -> !sentinel.controlGroup().isLeader())
                 .findFirst()
                 .orElseThrow();
         var reply = follower.channels()
-                .controlStub("127.0.0.1", follower.group().selfAddress().port(), 5_000)
+                .controlStub("127.0.0.1", follower.controlGroup().selfAddress().port(), 5_000)
                 .handOver(HandOverRequest.newBuilder()
                         .setNodeId(nodes.get(0).id())
                         .build());
@@ -331,7 +331,7 @@ class ControlPlaneTest {
         nodes.get(2).copy(nodes.get(0));
         sentinels.stop(sentinels.leaderIndex());
         var asked = sentinels.all().stream()
-                .filter(sentinel -> !sentinel.group().isLeader())
+                .filter(sentinel -> !sentinel.controlGroup().isLeader())
                 .findFirst()
                 .orElseThrow();
         var promotion = HandOverRequest.newBuilder()
@@ -349,7 +349,7 @@ class ControlPlaneTest {
 
         var forwarded = asked.controlService()
                 .handOver(promotion.toBuilder().setForwarded(true).build());
-        assertEquals(!asked.group().isLeader(), forwarded.getNotLeading(), "forwarded once, not in circles");
+        assertEquals(!asked.controlGroup().isLeader(), forwarded.getNotLeading(), "forwarded once, not in circles");
     }
 
     /// A request that went on would keep the whole sentinel in the heap, besides its successor.

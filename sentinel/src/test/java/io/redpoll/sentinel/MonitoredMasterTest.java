@@ -157,7 +157,7 @@ class MonitoredMasterTest {
                 "the reason is known",
                 () -> sentinels
                         .get(sentinels.leaderIndex())
-                        .supervisors()
+                        .shardSupervisors()
                         .failoverRefusal(sentinels.shard("mymaster"))
                         .orElse("")
                         .contains("cluster mode"));
@@ -172,8 +172,8 @@ class MonitoredMasterTest {
 
         master.isClusterEnabled = true;
 
-        var supervisors = sentinels.get(sentinels.leaderIndex()).supervisors();
-        var leases = supervisors.leases();
+        var supervisors = sentinels.get(sentinels.leaderIndex()).shardSupervisors();
+        var leases = supervisors.leaseGrants();
         Await.until(
                 "no terms",
                 () -> leases.termsFor(sentinels.shard("mymaster"), master.id()).isEmpty());
@@ -191,7 +191,7 @@ class MonitoredMasterTest {
 
         var outcome = sentinels
                 .any()
-                .group()
+                .controlGroup()
                 .commitAndAwaitApplied(ControlEntry.newBuilder().setConfigure(settings));
 
         assertEquals("No such master with that name", outcome.getReason());
@@ -267,7 +267,7 @@ class MonitoredMasterTest {
     @Test
     void leaseIsStillRequiredIfRaftLeaderStepsDownMidElection() throws Exception {
         monitorMasterWithReplica();
-        var group = sentinels.get(sentinels.leaderIndex()).group();
+        var group = sentinels.get(sentinels.leaderIndex()).controlGroup();
         var isFirstRequest = new AtomicBoolean(true);
         replica.beforePromise(() -> {
             if (isFirstRequest.getAndSet(false)) {

@@ -61,7 +61,7 @@ class OwnAddressTest {
     }
 
     private static Optional<HostAndPort> towards(SentinelConfig config, List<String> nodes) {
-        return OwnAddress.findByRoutes(config, new HostAndPort("127.0.0.1", 7), List.of(), nodes);
+        return OwnAddress.findByProbingRoutes(config, new HostAndPort("127.0.0.1", 7), List.of(), nodes);
     }
 
     private static String outward(String... addresses) {

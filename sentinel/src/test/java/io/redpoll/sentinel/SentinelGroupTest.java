@@ -63,7 +63,7 @@ class SentinelGroupTest {
         var other = sentinels.get(2);
         assertThrows(
                 IOException.class,
-                () -> other.group()
+                () -> other.controlGroup()
                         .commitAndAwaitApplied(ControlEntry.newBuilder().setPart("nobody")),
                 "one vote of three is no majority");
 
@@ -71,10 +71,11 @@ class SentinelGroupTest {
         restarting.join();
         Await.until(
                 "it joins the group",
-                () -> sentinels.all().size() == 3 && !sentinels.get(0).group().isUnknownToLeader());
+                () -> sentinels.all().size() == 3
+                        && !sentinels.get(0).controlGroup().isSelfMissingFromRaftConfig());
         Await.until(
                 "it knows what was agreed on",
-                () -> sentinels.get(0).group().state().snapshot().getSettingsList().stream()
+                () -> sentinels.get(0).controlGroup().state().snapshot().getSettingsList().stream()
                         .anyMatch(settings -> settings.getName().equals("shard-1")));
     }
 
@@ -82,7 +83,7 @@ class SentinelGroupTest {
     @Needs(TIME)
     void sentinelWithADamagedLogSetsItAsideAndJoinsAgain() throws Exception {
         sentinels.configure("*");
-        var formerId = sentinels.get(0).group().selfAsPeer().id();
+        var formerId = sentinels.get(0).controlGroup().selfAsPeer().id();
         sentinels.stop(0);
         try (var paths = Files.walk(sentinels.directory(0))) {
             var log = paths.filter(path -> path.toString().contains("/log_"))
@@ -94,10 +95,11 @@ class SentinelGroupTest {
         }
 
         sentinels.start(0);
-        var group = sentinels.get(0).group();
+        var group = sentinels.get(0).controlGroup();
         Await.until(
                 "it is a member, and knows what was agreed on",
-                () -> !group.isUnknownToLeader() && group.state().snapshot().getSettingsCount() == 1);
+                () -> !group.isSelfMissingFromRaftConfig()
+                        && group.state().snapshot().getSettingsCount() == 1);
         assertNotEquals(formerId, group.selfAsPeer().id(), "it has forgotten its votes");
         assertTrue(Files.isDirectory(sentinels.directory(0).resolve("raft.damaged")));
     }
@@ -123,7 +125,8 @@ class SentinelGroupTest {
         Await.until(
                 "the new one has replaced the old one",
                 () -> sentinels.all().stream()
-                        .allMatch(sentinel -> sentinel.group().memberAddresses().equals(all)));
+                        .allMatch(sentinel ->
+                                sentinel.controlGroup().memberAddresses().equals(all)));
         Await.until(
                 "nodes hear of it",
                 () -> sentinels.map().getSentinelsList().stream()
@@ -135,7 +138,7 @@ class SentinelGroupTest {
         Await.until(
                 "two of three go on",
                 () -> sentinels.all().stream()
-                        .anyMatch(sentinel -> sentinel.group().isLeader()));
+                        .anyMatch(sentinel -> sentinel.controlGroup().isLeader()));
         sentinels.configure("shard-1");
     }
 
@@ -155,7 +158,7 @@ class SentinelGroupTest {
         sentinels.start(0, moved.get(0), moved);
         Await.until(
                 "two elect a leader",
-                () -> sentinels.any().group().leaderAddress().isPresent());
+                () -> sentinels.any().controlGroup().leaderAddress().isPresent());
         sentinels.start(2, moved.get(2), moved);
         awaitAddresses(moved);
         nodes.get(2).copy(nodes.get(0));
@@ -177,7 +180,7 @@ class SentinelGroupTest {
         Await.until(
                 "two of three go on",
                 () -> sentinels.all().stream()
-                        .anyMatch(sentinel -> sentinel.group().isLeader()));
+                        .anyMatch(sentinel -> sentinel.controlGroup().isLeader()));
         sentinels.configure(ControlState.ALL_SHARDS_NAME);
     }
 
@@ -186,7 +189,7 @@ class SentinelGroupTest {
         for (var sentinel : sentinels.all()) {
             Await.until("all are where they should be", () -> {
                 var known = IntStream.range(0, expected.size())
-                        .mapToObj(index -> sentinel.group().state().sentinels().stream()
+                        .mapToObj(index -> sentinel.controlGroup().state().sentinels().stream()
                                 .filter(entry -> entry.getId().equals(TestSentinels.id(index)))
                                 .findFirst()
                                 .map(entry -> new HostAndPort(entry.getHost(), entry.getPort()))

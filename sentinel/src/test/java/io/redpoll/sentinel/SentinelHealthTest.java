@@ -72,7 +72,7 @@ class SentinelHealthTest {
         var tasks = new ArrayDeque<Runnable>();
         var loops = new LoopWatch(nowNs::get);
         loops.addLoops(List.<Executor>of(tasks::add));
-        try (var _ = new MonitoringPort(config(0).metrics(), loops)) {
+        try (var _ = new MonitoringPort(config(0).metricsConfig(), loops)) {
             assertEquals("200 alive", health(0, "live"));
             nowNs.addAndGet(TimeUnit.SECONDS.toNanos(31));
             assertEquals("503 an event loop has been blocked for 30 s", health(0, "live"));

@@ -110,7 +110,7 @@ class SilentMasterTest {
                 master.terms = master.terms.toBuilder().setDurationMs(longerMs).build();
                 awaitSeen(master, status -> status.getLeaseMs() == longerMs);
                 var entry = ControlEntry.newBuilder().setAppoint(appoint);
-                assertDoesNotThrow(() -> sentinels.any().group().commitAndAwaitApplied(entry));
+                assertDoesNotThrow(() -> sentinels.any().controlGroup().commitAndAwaitApplied(entry));
             }
         });
 
@@ -170,8 +170,8 @@ class SilentMasterTest {
         awaitSeen(replica, StatusReply::getCaughtUp);
         sentinels
                 .any()
-                .group()
-                .runGroupMove(
+                .controlGroup()
+                .runGroupSwitch(
                         () -> { // commits wait meanwhile
                             master.suspend();
                             Await.until("an election", () -> sentinels.count("+try-failover master shard-1") > 0);
@@ -192,7 +192,7 @@ class SilentMasterTest {
 
     private void awaitSeen(FakeNode node, Predicate<StatusReply> condition) {
         Await.until("the sentinel has the status of " + node.id(), () -> {
-            var seen = sentinels.any().health().lastObservation(node.entry());
+            var seen = sentinels.any().healthMonitor().lastObservation(node.entry());
             return seen != null && condition.test(seen.status());
         });
     }
@@ -246,7 +246,7 @@ class SilentMasterTest {
                                 .setRemove(true)
                                 .addAllSlots(sentinels
                                         .any()
-                                        .group()
+                                        .controlGroup()
                                         .state()
                                         .map()
                                         .getShards(1)

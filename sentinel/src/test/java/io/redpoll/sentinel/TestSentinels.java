@@ -76,9 +76,13 @@ final class TestSentinels implements AutoCloseable {
         Await.until(
                 "a leader, and all have joined",
                 () -> all().stream()
-                                .allMatch(sentinel ->
-                                        sentinel.group().state().sentinels().size() == 3)
-                        && all().stream().anyMatch(sentinel -> sentinel.group().isLeader()));
+                                .allMatch(sentinel -> sentinel.controlGroup()
+                                                .state()
+                                                .sentinels()
+                                                .size()
+                                        == 3)
+                        && all().stream()
+                                .anyMatch(sentinel -> sentinel.controlGroup().isLeader()));
     }
 
     void start(int index) throws IOException, InterruptedException {
@@ -162,7 +166,7 @@ final class TestSentinels implements AutoCloseable {
         return Await.resultOf(
                 "a leader",
                 () -> running.entrySet().stream()
-                        .filter(entry -> entry.getValue().group().isLeader())
+                        .filter(entry -> entry.getValue().controlGroup().isLeader())
                         .findFirst()
                         .orElseThrow()
                         .getKey());
@@ -210,28 +214,28 @@ final class TestSentinels implements AutoCloseable {
     }
 
     void propose(ControlEntry.Builder entry) throws IOException {
-        var outcome = any().group().commitAndAwaitApplied(entry);
+        var outcome = any().controlGroup().commitAndAwaitApplied(entry);
         assertTrue(outcome.getAccepted(), outcome.getReason());
     }
 
     ClusterMap map() {
-        return any().group().state().map();
+        return any().controlGroup().state().map();
     }
 
     Shard shard(String name) {
-        return any().group().state().shard(name).orElseThrow();
+        return any().controlGroup().state().shard(name).orElseThrow();
     }
 
     /// Whether the node is down for every sentinel.
     boolean allSeeDown(FakeNode node) {
         return running.values().stream()
-                .allMatch(sentinel -> sentinel.health().down().contains(node.id()));
+                .allMatch(sentinel -> sentinel.healthMonitor().down().contains(node.id()));
     }
 
     /// Whether the node is up for every sentinel.
     boolean allSeeUp(FakeNode node) {
         return running.values().stream()
-                .noneMatch(sentinel -> sentinel.health().down().contains(node.id()));
+                .noneMatch(sentinel -> sentinel.healthMonitor().down().contains(node.id()));
     }
 
     /// How many events begin with this text.

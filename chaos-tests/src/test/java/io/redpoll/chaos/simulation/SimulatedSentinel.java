@@ -154,7 +154,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             return;
         }
         var diagnosis = Diagnosis.of(shard, this::verdict);
-        if (diagnosis.afterWaitTimeout() == diagnosis) {
+        if (diagnosis.diagnosisAfterWaitTimeout() == diagnosis) {
             awaitingSinceNs = null;
         } else if (awaitingSinceNs == null) {
             awaitingSinceNs = world.nowNs();
@@ -174,7 +174,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     /// Tells the replicas which master to follow.
     private void settle(Shard shard) {
         for (var replica : shard.replicas()) {
-            var last = verdict(replica).observation();
+            var last = verdict(replica).freshObservation();
             if (last != null && !ReplicaReconfiguration.followsMaster(last.status(), shard)) {
                 call(replica, process -> process.follow(ReplicaReconfiguration.followRequest(shard)), reply -> {});
             }
@@ -294,7 +294,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             commit(shard, assumed);
             return;
         }
-        var last = verdict(shard.master()).observation();
+        var last = verdict(shard.master()).freshObservation();
         if (last != null && VoterAgreements.needsAgreement(shard, last.status())) {
             afterRandomDelay(() -> call(
                     shard.master(),

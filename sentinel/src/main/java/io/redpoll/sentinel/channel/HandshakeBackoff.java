@@ -22,7 +22,7 @@ final class HandshakeBackoff {
     static final HandshakeBackoff PROCESS_WIDE = new HandshakeBackoff(System::nanoTime);
 
     /// The rate of failures, for all servers together.
-    static final long FAILURE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    static final long BACKOFF_NS_PER_FAILURE = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// So many of them delay nothing.
     static final int FAILURES_WITHOUT_DELAY_MAX = 250;
@@ -43,29 +43,29 @@ final class HandshakeBackoff {
 
     HandshakeBackoff(LongSupplier clockNs) {
         this.clockNs = clockNs;
-        latestRetryAtNs = clockNs.getAsLong() - FAILURES_WITHOUT_DELAY_MAX * FAILURE_INTERVAL_NS;
+        latestRetryAtNs = clockNs.getAsLong() - FAILURES_WITHOUT_DELAY_MAX * BACKOFF_NS_PER_FAILURE;
     }
 
     /// Call this between connecting and the handshake, so that a refused connection is still noticed at once.
     ///
     /// @throws IOException if the server must wait
-    synchronized void throwIfBackingOff(SocketAddress server) throws IOException {
+    synchronized void throwIfBackingOff(SocketAddress serverAddress) throws IOException {
         long nowNs = clockNs.getAsLong();
         while (!retryAtNsByServer.isEmpty() && retryAtNsByServer.firstEntry().getValue() - nowNs <= 0) {
             retryAtNsByServer.pollFirstEntry();
         }
-        if (retryAtNsByServer.containsKey(server)) {
+        if (retryAtNsByServer.containsKey(serverAddress)) {
             throw new IOException("the next TLS handshake must wait, because many have failed");
         }
     }
 
     /// Notes that a handshake has failed.
-    synchronized void recordFailure(SocketAddress server) {
+    synchronized void recordFailure(SocketAddress serverAddress) {
         long nowNs = clockNs.getAsLong();
-        long waitNs = Math.max(latestRetryAtNs - nowNs, -FAILURES_WITHOUT_DELAY_MAX * FAILURE_INTERVAL_NS)
-                + FAILURE_INTERVAL_NS;
+        long waitNs = Math.max(latestRetryAtNs - nowNs, -FAILURES_WITHOUT_DELAY_MAX * BACKOFF_NS_PER_FAILURE)
+                + BACKOFF_NS_PER_FAILURE;
         latestRetryAtNs = nowNs + Math.min(waitNs, BACKOFF_NS_MAX);
-        retryAtNsByServer.putLast(server, latestRetryAtNs);
+        retryAtNsByServer.putLast(serverAddress, latestRetryAtNs);
         if (retryAtNsByServer.size() > TRACKED_SERVERS_MAX) {
             retryAtNsByServer.pollFirstEntry();
         }
@@ -79,17 +79,20 @@ final class HandshakeBackoff {
     private final class Admission extends ChannelDuplexHandler {
         @Override
         public void connect(
-                ChannelHandlerContext context, SocketAddress server, SocketAddress local, ChannelPromise promise) {
-            context.connect(server, local).addListener(connecting -> {
+                ChannelHandlerContext context,
+                SocketAddress serverAddress,
+                SocketAddress localAddress,
+                ChannelPromise promise) {
+            context.connect(serverAddress, localAddress).addListener(connecting -> {
                 if (!connecting.isSuccess()) {
                     promise.tryFailure(connecting.cause());
                     return;
                 }
                 try {
-                    throwIfBackingOff(server);
+                    throwIfBackingOff(serverAddress);
                     context.pipeline().get(SslHandler.class).handshakeFuture().addListener(handshake -> {
                         if (!handshake.isSuccess()) {
-                            recordFailure(server);
+                            recordFailure(serverAddress);
                         }
                     });
                     promise.trySuccess();

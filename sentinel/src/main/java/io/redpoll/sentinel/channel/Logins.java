@@ -15,7 +15,7 @@ public interface Logins {
     PeerLogin forShard(Shard shard);
 
     /// The name under which the nodes of a master know a command (`sentinel rename-command`).
-    default String commandName(String master, String command) {
+    default String renamedCommandName(String masterName, String command) {
         return command;
     }
 }

@@ -13,8 +13,8 @@ public interface Probe extends AutoCloseable {
 
         /// Called when the connection has failed or ended. The next request opens a new one.
         ///
-        /// @param refused whether the peer's machine answers but no process listens on the port
-        void onDisconnect(boolean refused);
+        /// @param wasConnectionRefused whether the peer's machine answers but no process listens on the port
+        void onDisconnect(boolean wasConnectionRefused);
 
         /// Called before [#onDisconnect] if the peer is running, but refuses this sentinel.
         ///

@@ -20,11 +20,11 @@ public interface Probes {
     /// @param directives returns the settings that contain the password; called for each new connection
     Probe newPingProbe(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener);
 
-    /// A probe that sends INFO replication to a node's client port. Replies are cut to [#infoBytesMax].
+    /// A probe that sends INFO replication to a node's client port. Replies are cut to [#infoReplyBytesMax].
     Probe newInfoProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener);
 
     /// How much of a node's INFO is kept. A master has room for its known replicas, and for about 100 more.
-    static int infoBytesMax(NodeEntry node, Shard shard) {
+    static int infoReplyBytesMax(NodeEntry node, Shard shard) {
         boolean isMaster = shard.master().getId().equals(node.getId());
         return (8 << 10) + (isMaster ? 384 * shard.entry().getReplicasCount() : 0);
     }

@@ -28,21 +28,21 @@ final class RespProbe implements Probe {
     private final String nodeHost;
     private final int nodePort;
     private final TlsContext tls;
-    private final Supplier<Directives> directives;
+    private final Supplier<Directives> shardDirectives;
     private final Supplier<byte[]> encodedCommand;
     private final IntSupplier replyBytesMax;
     private final Listener<String> listener;
     private @Nullable Connection connection;
 
     /// @param bootstrap a bootstrap that has the event loop and a connection timeout set
-    /// @param directives returns the settings that contain the password, if there is one
+    /// @param shardDirectives returns the settings that contain the password, if there is one
     /// @param replyBytesMax returns the length to which a longer reply is cut
     RespProbe(
             Bootstrap bootstrap,
             String nodeHost,
             int nodePort,
             TlsContext tls,
-            Supplier<Directives> directives,
+            Supplier<Directives> shardDirectives,
             Listener<String> listener,
             Supplier<byte[]> encodedCommand,
             IntSupplier replyBytesMax) {
@@ -50,7 +50,7 @@ final class RespProbe implements Probe {
         this.nodeHost = nodeHost;
         this.nodePort = nodePort;
         this.tls = tls;
-        this.directives = directives;
+        this.shardDirectives = shardDirectives;
         this.listener = listener;
         this.encodedCommand = encodedCommand;
         this.replyBytesMax = replyBytesMax;
@@ -58,17 +58,17 @@ final class RespProbe implements Probe {
 
     @Override
     public void sendRequest() {
-        var current = directives.get();
-        if (connection != null && !connection.hasLoginOf(current)) {
+        var currentDirectives = shardDirectives.get();
+        if (connection != null && !connection.hasLoginOf(currentDirectives)) {
             close(); // a master may be monitored shortly before its password is known
         }
-        var open = connection;
-        if (open == null) {
-            var opened = new Connection(current);
-            connection = opened;
-            opened.start();
-        } else if (open.channel != null) {
-            open.send(encodedCommand.get());
+        var openConnection = connection;
+        if (openConnection == null) {
+            var newConnection = new Connection(currentDirectives);
+            connection = newConnection;
+            newConnection.start();
+        } else if (openConnection.channel != null) {
+            openConnection.send(encodedCommand.get());
         }
     }
 
@@ -79,10 +79,10 @@ final class RespProbe implements Probe {
 
     @Override
     public void close() {
-        var open = connection;
+        var openConnection = connection;
         connection = null;
-        if (open != null) {
-            open.close();
+        if (openConnection != null) {
+            openConnection.close();
         }
     }
 
@@ -130,37 +130,37 @@ final class RespProbe implements Probe {
                     .handler(new ChannelInitializer<>() {
                         @Override
                         protected void initChannel(Channel newChannel) {
-                            var encrypted = tls.outgoingContext();
-                            if (encrypted != null) {
+                            var sslContext = tls.outgoingContext();
+                            if (sslContext != null) {
                                 newChannel.pipeline().addLast(HandshakeBackoff.PROCESS_WIDE.newHandler());
                                 newChannel
                                         .pipeline()
                                         .addLast(new KeyUpdateLimit(), HandshakeLimit.forOutgoingConnection());
                                 newChannel
                                         .pipeline()
-                                        .addLast(new JdkSslHandler(encrypted.newEngine(newChannel.alloc())));
+                                        .addLast(new JdkSslHandler(sslContext.newEngine(newChannel.alloc())));
                             }
                             newChannel.pipeline().addLast(decoder, Connection.this);
                         }
                     })
                     .connect(address, nodePort)
-                    .addListener((ChannelFuture connecting) -> onConnectResult(connecting));
+                    .addListener((ChannelFuture connectFuture) -> onConnectResult(connectFuture));
         }
 
-        private void onConnectResult(ChannelFuture connecting) {
-            if (!connecting.isSuccess()) {
+        private void onConnectResult(ChannelFuture connectFuture) {
+            if (!connectFuture.isSuccess()) {
                 // Without a socket, Netty reports the failure on another thread.
                 bootstrap
                         .config()
                         .group()
-                        .execute(() -> onDisconnect(RpcChannels.isConnectionRefused(connecting.cause())));
+                        .execute(() -> onDisconnect(RpcChannels.isConnectionRefused(connectFuture.cause())));
                 return;
             }
             if (connection != this) {
-                connecting.channel().close();
+                connectFuture.channel().close();
                 return;
             }
-            channel = connecting.channel();
+            channel = connectFuture.channel();
             if (!password.isEmpty()) {
                 isAuthenticating = true;
                 send(CommandEncoder.encode(CommandEncoder.authCommand(user, password)));
@@ -176,10 +176,10 @@ final class RespProbe implements Probe {
             }
         }
 
-        private void onDisconnect(boolean refused) {
+        private void onDisconnect(boolean wasConnectionRefused) {
             if (connection == this) {
                 connection = null;
-                listener.onDisconnect(refused);
+                listener.onDisconnect(wasConnectionRefused);
             }
         }
 

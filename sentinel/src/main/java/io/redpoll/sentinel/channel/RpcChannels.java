@@ -81,10 +81,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private static final int LEASE_GRANT_TIMEOUT_MS = 5_000;
 
     /// The limit for a node's replies that have no map. A client can make a sentinel monitor any server.
-    private static final int REPLY_BYTES_MAX = 16 << 10;
+    private static final int NODE_REPLY_BYTES_MAX = 16 << 10;
 
     /// The unsent requests of a probe from which its stream is not ready.
-    private static final int UNSENT_BYTES_MAX = 1 << 10;
+    private static final int PROBE_UNSENT_BYTES_MAX = 1 << 10;
 
     /// How many requests of one node for a lease, and how many for a hand-over, may be in progress.
     private static final int PENDING_REQUESTS_PER_NODE_MAX = 8;
@@ -101,12 +101,12 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// Never stops. gRPC needs it to end a call, even after the channel has terminated, and a blocking caller would
     /// otherwise wait for ever.
-    private static @Nullable EventLoop sharedLoop;
+    private static @Nullable EventLoop processWideProbeLoop;
 
-    private final EventLoop probeLoop = sharedLoop();
-    private final Supplier<SentinelEntry> ownEntry;
+    private final EventLoop probeLoop = processWideProbeLoop();
+    private final Supplier<SentinelEntry> ownSentinelEntry;
     private final PeerChannels peerChannels;
-    private final Logins logins;
+    private final Logins peerCredentials;
     private final TlsContext tls;
     private final Bootstrap respBootstrap = new Bootstrap()
             .group(probeLoop)
@@ -130,16 +130,16 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private volatile int channelsMax = Integer.MAX_VALUE;
     private volatile @Nullable Leases leaseGrantor;
     private volatile @Nullable Function<HandOverRequest, HandOverReply> handOverHandler;
-    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService virtualThreadExecutor = Executors.newVirtualThreadPerTaskExecutor();
 
-    /// @param ownEntry returns the entry with which this sentinel identifies itself to nodes
+    /// @param ownSentinelEntry returns the entry with which this sentinel identifies itself to nodes
     /// @param tls the TLS context for all connections
-    public RpcChannels(Supplier<SentinelEntry> ownEntry, Logins logins, TlsContext tls) {
+    public RpcChannels(Supplier<SentinelEntry> ownSentinelEntry, Logins peerCredentials, TlsContext tls) {
         this.tls = tls;
-        this.peerChannels =
-                new PeerChannels(logins::forSentinels, tls::outgoingContext).withHostLookups(this::hostLookupsFor);
-        this.logins = logins;
-        this.ownEntry = ownEntry;
+        this.peerChannels = new PeerChannels(peerCredentials::forSentinels, tls::outgoingContext)
+                .withHostLookups(this::hostLookupsFor);
+        this.peerCredentials = peerCredentials;
+        this.ownSentinelEntry = ownSentinelEntry;
         if (Epoll.isAvailable()) {
             respBootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, TCP_USER_TIMEOUT_MS);
         }
@@ -152,8 +152,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.
     ///
     /// @param nodesMax from about this many channels on, other channels are closed
-    public void keepChannelsOfKnownPeers(Supplier<ControlState> current, int nodesMax) {
-        currentState = current;
+    public void configureChannelRetention(Supplier<ControlState> stateSupplier, int nodesMax) {
+        currentState = stateSupplier;
         channelsMax = nodesMax + SPARE_CHANNELS_MIN;
     }
 
@@ -170,13 +170,13 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// Not in a static initializer, which the JVM would never try again if no file descriptor was free.
-    private static synchronized EventLoop sharedLoop() {
-        if (sharedLoop == null) {
-            sharedLoop = EventLoops.createGroup(
+    private static synchronized EventLoop processWideProbeLoop() {
+        if (processWideProbeLoop == null) {
+            processWideProbeLoop = EventLoops.createGroup(
                             1, Thread.ofPlatform().name("watch").daemon().factory())
                     .next();
         }
-        return sharedLoop;
+        return processWideProbeLoop;
     }
 
     /// The thread of all probes.
@@ -185,26 +185,26 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// The shard service of a node of this shard, with a time limit for each call.
-    public ShardGrpc.ShardBlockingStub nodeStub(Shard shard, NodeEntry node, int deadlineMs) {
-        return ShardGrpc.newBlockingStub(channelTo(node, logins.forShard(shard)))
-                .withMaxInboundMessageSize(REPLY_BYTES_MAX)
+    public ShardGrpc.ShardBlockingStub shardNodeStub(Shard shard, NodeEntry node, int deadlineMs) {
+        return ShardGrpc.newBlockingStub(channelTo(node, peerCredentials.forShard(shard)))
+                .withMaxInboundMessageSize(NODE_REPLY_BYTES_MAX)
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
-    /// Like [#nodeStub], for a node of the cluster that may be in no shard yet.
+    /// Like [#shardNodeStub], for a node of the cluster that may be in no shard yet.
     public ShardGrpc.ShardBlockingStub clusterNodeStub(NodeEntry node, int deadlineMs) {
-        return ShardGrpc.newBlockingStub(channelTo(node, logins.forClusterNodes()))
+        return ShardGrpc.newBlockingStub(channelTo(node, peerCredentials.forClusterNodes()))
                 .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// The service with the load of a node's slots, with a time limit for each call.
     public SlotBalanceGrpc.SlotBalanceBlockingStub slotBalanceStub(NodeEntry node, int deadlineMs) {
-        return SlotBalanceGrpc.newBlockingStub(channelTo(node, logins.forClusterNodes()))
+        return SlotBalanceGrpc.newBlockingStub(channelTo(node, peerCredentials.forClusterNodes()))
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
-    public PeersGrpc.PeersBlockingStub peerStub(String host, int port, int deadlineMs) {
+    public PeersGrpc.PeersBlockingStub sentinelPeerStub(String host, int port, int deadlineMs) {
         return PeersGrpc.newBlockingStub(channelToSentinel(host, port))
                 .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
@@ -239,7 +239,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     private GroupReply askOnNewConnection(String host, int port, GroupRequest request, int deadlineMs)
             throws InterruptedException {
-        if (executor.isShutdown()) {
+        if (virtualThreadExecutor.isShutdown()) {
             throw Status.UNAVAILABLE
                     .withDescription("this sentinel is shutting down")
                     .asRuntimeException();
@@ -263,7 +263,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// The channel to another sentinel. It is closed by this object.
     public ManagedChannel channelToSentinel(String host, int port) {
-        return channelTo(host, port, logins.forSentinels());
+        return channelTo(host, port, peerCredentials.forSentinels());
     }
 
     @Override
@@ -271,11 +271,11 @@ public final class RpcChannels implements Probes, AutoCloseable {
         var handOverPermits = new Semaphore(PENDING_REQUESTS_PER_NODE_MAX);
         var grantPermits = new Semaphore(PENDING_REQUESTS_PER_NODE_MAX);
         return new RpcProbe<>(
-                () -> channelTo(node, logins.forShard(shard.get())),
+                () -> channelTo(node, peerCredentials.forShard(shard.get())),
                 (channel, replies) -> ShardGrpc.newStub(channel)
-                        .withMaxInboundMessageSize(REPLY_BYTES_MAX)
-                        .withOnReadyThreshold(UNSENT_BYTES_MAX)
-                        .withExecutor(this::runOnLoop)
+                        .withMaxInboundMessageSize(NODE_REPLY_BYTES_MAX)
+                        .withOnReadyThreshold(PROBE_UNSENT_BYTES_MAX)
+                        .withExecutor(this::runOnProbeLoop)
                         .watch(replies),
                 () -> statusRequest(shard.get(), node),
                 new Probe.Listener<StatusReply>() {
@@ -285,11 +285,12 @@ public final class RpcChannels implements Probes, AutoCloseable {
                             runIfPermitsAvailable(
                                     handOverPermits, totalHandOverPermits, () -> serveHandOverRequest(shard, node));
                         } else if (reply.hasAsksForLease()) {
-                            long fromNs = reply.getAsksForLease().getFromNs(); // the task must not keep the reply
+                            long leaseStartNs = reply.getAsksForLease().getFromNs(); // the task must not keep the reply
                             runIfPermitsAvailable(
-                                    grantPermits, totalLeaseGrantPermits, () -> grantLease(shard, node, fromNs));
+                                    grantPermits, totalLeaseGrantPermits, () -> grantLease(shard, node, leaseStartNs));
                         } else {
-                            listener.onReply(withLoginHintInRefusal(StatusTrimming.trimmed(reply), shard.get()));
+                            listener.onReply(
+                                    withLoginHintInRefusal(StatusTrimming.trimIfOversized(reply), shard.get()));
                         }
                     }
 
@@ -299,13 +300,13 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     }
 
                     @Override
-                    public void onDisconnect(boolean refused) {
-                        listener.onDisconnect(refused);
+                    public void onDisconnect(boolean wasConnectionRefused) {
+                        listener.onDisconnect(wasConnectionRefused);
                     }
                 });
     }
 
-    private void runIfPermitsAvailable(Semaphore nodePermits, Semaphore totalPermits, Runnable request) {
+    private void runIfPermitsAvailable(Semaphore nodePermits, Semaphore totalPermits, Runnable task) {
         if (!nodePermits.tryAcquire()) {
             return;
         }
@@ -313,9 +314,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
             nodePermits.release();
             return;
         }
-        executor.execute(() -> {
+        virtualThreadExecutor.execute(() -> {
             try {
-                request.run();
+                task.run();
             } finally {
                 totalPermits.release();
                 nodePermits.release();
@@ -324,7 +325,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private StatusRequest statusRequest(Shard shard, NodeEntry node) {
-        var request = StatusRequest.newBuilder().setSentinel(ownEntry.get());
+        var request = StatusRequest.newBuilder().setSentinel(ownSentinelEntry.get());
         var grantor = leaseGrantor;
         if (grantor != null) {
             grantor.termsFor(shard, node.getId()).ifPresent(request::setLeaseTerms);
@@ -332,13 +333,13 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return request.build();
     }
 
-    private void grantLease(Supplier<Shard> shard, NodeEntry master, long fromNs) {
+    private void grantLease(Supplier<Shard> shard, NodeEntry master, long leaseStartNs) {
         var grantor = leaseGrantor;
         if (grantor != null && grantor.tryGrant(shard.get().name(), master.getId())) {
             try {
-                var request = LeaseRequest.newBuilder().setFromNs(fromNs).build();
-                var ignored =
-                        nodeStub(shard.get(), master, LEASE_GRANT_TIMEOUT_MS).grantLease(request);
+                var request = LeaseRequest.newBuilder().setFromNs(leaseStartNs).build();
+                var ignored = shardNodeStub(shard.get(), master, LEASE_GRANT_TIMEOUT_MS)
+                        .grantLease(request);
             } catch (StatusRuntimeException unanswered) {
                 // The master asks again.
             }
@@ -350,9 +351,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return refusal.isEmpty()
                 ? reply
                 : reply.toBuilder()
-                        .setFailoverRefusal(
-                                refusal.substring(0, Math.min(refusal.length(), StateLimits.TEXT_LENGTH_MAX))
-                                        + ". Check " + logins.forShard(shard).configDirectiveNames())
+                        .setFailoverRefusal(refusal.substring(
+                                        0, Math.min(refusal.length(), StateLimits.TEXT_LENGTH_MAX))
+                                + ". Check " + peerCredentials.forShard(shard).configDirectiveNames())
                         .build();
     }
 
@@ -367,9 +368,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
                             .setReason("the sentinel is starting")
                             .build()
                     : handler.apply(request.build());
-            var ignored =
-                    nodeStub(shard.get(), master, HAND_OVER_REPORT_TIMEOUT_MS).reportHandOver(outcome);
-        } catch (StatusRuntimeException stopped) {
+            var ignored = shardNodeStub(shard.get(), master, HAND_OVER_REPORT_TIMEOUT_MS)
+                    .reportHandOver(outcome);
+        } catch (StatusRuntimeException rpcFailure) {
             // The node waits only for a few seconds, and closes its connections as soon as it has the report.
         }
     }
@@ -380,8 +381,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 () -> channelToSentinel(sentinel.getHost(), sentinel.getPort()),
                 (channel, replies) -> PeersGrpc.newStub(channel)
                         .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
-                        .withOnReadyThreshold(UNSENT_BYTES_MAX)
-                        .withExecutor(this::runOnLoop)
+                        .withOnReadyThreshold(PROBE_UNSENT_BYTES_MAX)
+                        .withExecutor(this::runOnProbeLoop)
                         .opinions(replies),
                 OpinionsRequest::getDefaultInstance,
                 listener);
@@ -399,13 +400,13 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 node,
                 () -> shard.get().directives(),
                 listener,
-                () -> CommandEncoder.encode(commandName(shard.get().name(), "INFO"), "replication"),
-                () -> Probes.infoBytesMax(node, shard.get()));
+                () -> CommandEncoder.encode(renamedCommandName(shard.get().name(), "INFO"), "replication"),
+                () -> Probes.infoReplyBytesMax(node, shard.get()));
     }
 
     /// The name under which the nodes of a master know a command.
-    public String commandName(String master, String command) {
-        return logins.commandName(master, command);
+    public String renamedCommandName(String masterName, String command) {
+        return peerCredentials.renamedCommandName(masterName, command);
     }
 
     private Probe newRespProbe(
@@ -425,7 +426,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 replyBytesMax);
     }
 
-    private void runOnLoop(Runnable task) {
+    private void runOnProbeLoop(Runnable task) {
         if (probeLoop.inEventLoop()) {
             task.run();
         } else {
@@ -455,10 +456,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    var persistent = peerChannels
+                    var channelFactory = peerChannels
                             .withLogin(login)
                             .withHandlerBeforeTls(HandshakeBackoff.PROCESS_WIDE::newHandler);
-                    return new Open(login, openChannel(host, port, persistent), System.nanoTime());
+                    return new Open(login, openChannel(host, port, channelFactory), System.nanoTime());
                 })
                 .channel();
         if (isClosed) {
@@ -469,10 +470,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private static String formatAddress(String host, int port) {
-        return lengthCheckedHost(host) + ":" + port;
+        return hostOrInvalidIfTooLong(host) + ":" + port;
     }
 
-    private static String lengthCheckedHost(String host) {
+    private static String hostOrInvalidIfTooLong(String host) {
         return host.length() > StateLimits.TEXT_LENGTH_MAX ? INVALID_HOST : host;
     }
 
@@ -481,15 +482,17 @@ public final class RpcChannels implements Probes, AutoCloseable {
         if (channelsByAddress.size() < channelsMax) {
             return;
         }
-        var unused = new HashMap<>(channelsByAddress);
+        var unusedChannelsByAddress = new HashMap<>(channelsByAddress);
         var state = currentState.get();
         for (var shard : state.shards()) {
-            shard.nodes().forEach(node -> unused.remove(formatAddress(node.getHost(), node.getPeerPort())));
+            shard.nodes()
+                    .forEach(node -> unusedChannelsByAddress.remove(formatAddress(node.getHost(), node.getPeerPort())));
         }
-        state.sentinels().forEach(other -> unused.remove(formatAddress(other.getHost(), other.getPort())));
-        var oldestFirst = new ArrayList<>(unused.entrySet());
+        state.sentinels()
+                .forEach(other -> unusedChannelsByAddress.remove(formatAddress(other.getHost(), other.getPort())));
+        var oldestFirst = new ArrayList<>(unusedChannelsByAddress.entrySet());
         oldestFirst.sort(Map.Entry.comparingByValue(Comparator.comparingLong(Open::lastUsedAtNs)));
-        for (var entry : oldestFirst.subList(0, Math.max(0, unused.size() - SPARE_CHANNELS_MIN) / 2)) {
+        for (var entry : oldestFirst.subList(0, Math.max(0, unusedChannelsByAddress.size() - SPARE_CHANNELS_MIN) / 2)) {
             if (channelsByAddress.remove(entry.getKey(), entry.getValue())) {
                 entry.getValue().channel().shutdown();
             }
@@ -498,23 +501,23 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     private ManagedChannel openChannel(String host, int port, PeerChannels channels) {
         try {
-            return buildChannel(lengthCheckedHost(host), port, channels);
+            return buildChannel(hostOrInvalidIfTooLong(host), port, channels);
         } catch (RuntimeException invalid) { // such as a port that is out of range
             return buildChannel(INVALID_HOST, 1, channels);
         }
     }
 
     private ManagedChannel buildChannel(String host, int port, PeerChannels channels) {
-        var channel = channels.builderFor(host, port)
-                .executor(executor)
+        var channelBuilder = channels.builderFor(host, port)
+                .executor(virtualThreadExecutor)
                 .eventLoopGroup(probeLoop)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .withOption(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS);
         if (Epoll.isAvailable()) {
-            channel.withOption(EpollChannelOption.TCP_USER_TIMEOUT, TCP_USER_TIMEOUT_MS);
+            channelBuilder.withOption(EpollChannelOption.TCP_USER_TIMEOUT, TCP_USER_TIMEOUT_MS);
         }
-        return channel.build();
+        return channelBuilder.build();
     }
 
     /// Makes a channel reconnect at once. By default, a channel backs off after each refused connection, for up to two
@@ -540,6 +543,6 @@ public final class RpcChannels implements Probes, AutoCloseable {
     public void close() {
         isClosed = true;
         channelsByAddress.values().forEach(open -> open.channel().shutdownNow());
-        executor.shutdownNow();
+        virtualThreadExecutor.shutdownNow();
     }
 }

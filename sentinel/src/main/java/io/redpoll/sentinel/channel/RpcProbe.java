@@ -28,7 +28,7 @@ final class RpcProbe<Q, R> implements Probe {
     private final BiFunction<ManagedChannel, StreamObserver<R>, StreamObserver<Q>> streamOpener;
     private final Supplier<Q> requestFactory;
     private final Listener<R> listener;
-    private @Nullable Stream stream;
+    private @Nullable Stream currentStream;
     private boolean hasLoggedMisconfiguration;
 
     /// @param currentChannel returns the channel for each request; a new one if the last one is shut down
@@ -48,22 +48,22 @@ final class RpcProbe<Q, R> implements Probe {
     @Override
     public void sendRequest() {
         var channel = currentChannel.get();
-        if (stream != null && !stream.channel.equals(channel)) {
+        if (currentStream != null && !currentStream.channel.equals(channel)) {
             close(); // the login has changed
         }
-        if (stream != null && stream.call != null && !stream.call.isReady()) {
+        if (currentStream != null && currentStream.call != null && !currentStream.call.isReady()) {
             close(); // the peer replies without reading, so that the requests would pile up
         }
-        var open = stream;
-        if (open == null) {
-            open = new Stream(channel);
-            stream = open;
-            open.requestObserver = streamOpener.apply(open.channel, open);
+        var openStream = currentStream;
+        if (openStream == null) {
+            openStream = new Stream(channel);
+            currentStream = openStream;
+            openStream.requestObserver = streamOpener.apply(openStream.channel, openStream);
         }
-        if (open.requestObserver != null && stream == open) {
-            open.remainingAllowedReplies =
-                    Math.min(open.remainingAllowedReplies + REPLIES_PER_REQUEST_MAX, REPLY_BURST_MAX);
-            open.requestObserver.onNext(requestFactory.get());
+        if (openStream.requestObserver != null && currentStream == openStream) {
+            openStream.remainingAllowedReplies =
+                    Math.min(openStream.remainingAllowedReplies + REPLIES_PER_REQUEST_MAX, REPLY_BURST_MAX);
+            openStream.requestObserver.onNext(requestFactory.get());
         }
     }
 
@@ -77,10 +77,10 @@ final class RpcProbe<Q, R> implements Probe {
 
     @Override
     public void close() {
-        var open = stream;
-        stream = null;
-        if (open != null && open.call != null) {
-            open.call.cancel("no longer needed", null);
+        var openStream = currentStream;
+        currentStream = null;
+        if (openStream != null && openStream.call != null) {
+            openStream.call.cancel("no longer needed", null);
         }
     }
 
@@ -112,7 +112,7 @@ final class RpcProbe<Q, R> implements Probe {
 
         @Override
         public void onNext(R reply) {
-            if (stream != this) {
+            if (currentStream != this) {
                 return;
             }
             if (--remainingAllowedReplies < 0) {
@@ -126,8 +126,8 @@ final class RpcProbe<Q, R> implements Probe {
 
         @Override
         public void onError(Throwable failure) {
-            if (stream == this) {
-                stream = null;
+            if (currentStream == this) {
+                currentStream = null;
                 warnIfMisconfigured(channel, failure);
                 if (PeerErrors.isMisconfigured(failure)) {
                     listener.onMisconfiguration(PeerErrors.describe(failure));
@@ -142,8 +142,8 @@ final class RpcProbe<Q, R> implements Probe {
 
         @Override
         public void onCompleted() {
-            if (stream == this) {
-                stream = null;
+            if (currentStream == this) {
+                currentStream = null;
                 listener.onDisconnect(false);
             }
         }

@@ -13,7 +13,7 @@ final class StatusTrimming {
     private StatusTrimming() {}
 
     /// Cuts the texts of a large reply, and drops its unknown fields and what a probe never asks for.
-    static StatusReply trimmed(StatusReply reply) {
+    static StatusReply trimIfOversized(StatusReply reply) {
         return ParsedSize.of(reply) <= UNTRIMMED_BYTES_MAX
                 ? reply
                 : (StatusReply) trimmedFields(
@@ -21,15 +21,15 @@ final class StatusTrimming {
     }
 
     private static Message trimmedFields(Message message) {
-        var kept = message.newBuilderForType();
-        message.getAllFields().forEach((field, value) -> kept.setField(field, trimmedValue(value)));
-        return kept.build();
+        var trimmedBuilder = message.newBuilderForType();
+        message.getAllFields().forEach((field, value) -> trimmedBuilder.setField(field, trimmedValue(value)));
+        return trimmedBuilder.build();
     }
 
     private static Object trimmedValue(Object value) {
         return switch (value) {
             case String text -> text.substring(0, Math.min(text.length(), StateLimits.TEXT_LENGTH_MAX));
-            case Message inner -> trimmedFields(inner);
+            case Message nestedMessage -> trimmedFields(nestedMessage);
             default -> value;
         };
     }

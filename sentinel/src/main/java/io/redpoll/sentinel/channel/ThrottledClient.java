@@ -44,16 +44,16 @@ public final class ThrottledClient implements AutoCloseable {
                 socket, HostLookups.FOR_KNOWN_HOSTS, new HostAndPort(host, port), timeoutMs, handshake, SMALL_BUFFERS);
     }
 
-    private static OutgoingSocket.Streams tlsHandshake(OutgoingSocket connected, TlsContext tls, String host, int port)
-            throws IOException {
-        var server = connected.getRemoteSocketAddress();
-        HandshakeBackoff.PROCESS_WIDE.throwIfBackingOff(server);
+    private static OutgoingSocket.Streams tlsHandshake(
+            OutgoingSocket connectedSocket, TlsContext tls, String host, int port) throws IOException {
+        var serverAddress = connectedSocket.getRemoteSocketAddress();
+        HandshakeBackoff.PROCESS_WIDE.throwIfBackingOff(serverAddress);
         try {
-            var streams = tls.encryptIfConfigured(connected, host, port);
-            return new OutgoingSocket.Streams(new Throttled(streams), streams.out(), connected);
+            var streams = tls.encryptIfConfigured(connectedSocket, host, port);
+            return new OutgoingSocket.Streams(new Throttled(streams), streams.out(), connectedSocket);
         } catch (IOException failed) {
             if (tls.outgoingContext() != null) {
-                HandshakeBackoff.PROCESS_WIDE.recordFailure(server);
+                HandshakeBackoff.PROCESS_WIDE.recordFailure(serverAddress);
             }
             throw failed;
         }
@@ -74,8 +74,8 @@ public final class ThrottledClient implements AutoCloseable {
 
     /// The reply as text: a simple string, number or error with its type character; the content of a bulk string; or
     /// the first element of an array.
-    public String sendAndReadReply(String... words) throws IOException {
-        client.send(words);
+    public String sendAndReadReply(String... commandAndArguments) throws IOException {
+        client.send(commandAndArguments);
         var reply = readReply();
         return reply.isEmpty() ? "" : reply.getFirst();
     }
@@ -93,15 +93,15 @@ public final class ThrottledClient implements AutoCloseable {
     /// Limits the rate of all connections together to about 1.6 MB/s. A virtual thread keeps its carrier as long as the
     /// socket has data, so servers that never pause would stop all virtual threads. Yielding does not prevent that.
     private static final class Throttled extends InputStream {
-        private static final long NS_PER_BYTE = 600;
+        private static final long DELAY_NS_PER_BYTE = 600;
 
         /// What a read costs besides its bytes, which matters with tiny TLS records.
         private static final int READ_OVERHEAD_BYTES = 32;
 
-        private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(50);
+        private static final long BURST_ALLOWANCE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
         /// The time at which the rate allows all bytes that were read so far.
-        private static final AtomicLong NEXT_READ_AT_NS = new AtomicLong(System.nanoTime() - BURST_NS);
+        private static final AtomicLong NEXT_READ_AT_NS = new AtomicLong(System.nanoTime() - BURST_ALLOWANCE_NS);
 
         private final OutgoingSocket.Streams streams;
 
@@ -115,22 +115,23 @@ public final class ThrottledClient implements AutoCloseable {
         }
 
         @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-            long encryptedBefore = streams.socket().tlsBytesRead();
-            int count = streams.in().read(into, offset, length);
+        public int read(byte[] destination, int offset, int length) throws IOException {
+            long tlsBytesReadBefore = streams.socket().tlsBytesRead();
+            int bytesRead = streams.in().read(destination, offset, length);
             // A TLS record can be almost all padding, which must be decrypted, too.
-            long encrypted = streams.socket().tlsBytesRead();
-            long bytes = encrypted > 0 ? encrypted - encryptedBefore : count;
-            long costNs = NS_PER_BYTE * (READ_OVERHEAD_BYTES + bytes);
+            long tlsBytesReadAfter = streams.socket().tlsBytesRead();
+            long chargedBytes = tlsBytesReadAfter > 0 ? tlsBytesReadAfter - tlsBytesReadBefore : bytesRead;
+            long costNs = DELAY_NS_PER_BYTE * (READ_OVERHEAD_BYTES + chargedBytes);
             long nowNs = System.nanoTime();
-            long dueNs = NEXT_READ_AT_NS.updateAndGet(before -> nowNs + Math.max(before - nowNs, -BURST_NS) + costNs);
+            long resumeAtNs = NEXT_READ_AT_NS.updateAndGet(
+                    before -> nowNs + Math.max(before - nowNs, -BURST_ALLOWANCE_NS) + costNs);
             try {
-                Thread.sleep(Duration.ofNanos(Math.max(0, dueNs - nowNs))); // always notices an interrupt
+                Thread.sleep(Duration.ofNanos(Math.max(0, resumeAtNs - nowNs))); // always notices an interrupt
             } catch (InterruptedException closing) {
                 Thread.currentThread().interrupt();
                 throw new InterruptedIOException();
             }
-            return count;
+            return bytesRead;
         }
     }
 }

@@ -28,36 +28,36 @@ public final class DataDirectory implements AutoCloseable {
     private static final int STICKY_BIT = 0x200;
 
     private final Path path;
-    private final FileChannel lockFile;
+    private final FileChannel lockFileChannel;
 
-    private DataDirectory(Path path, FileChannel lockFile) {
+    private DataDirectory(Path path, FileChannel lockFileChannel) {
         this.path = path;
-        this.lockFile = lockFile;
+        this.lockFileChannel = lockFileChannel;
     }
 
     /// Finds and locks the directory that this sentinel had before, or creates one.
     public static DataDirectory openAndLock(SentinelConfig config) throws IOException {
-        var parent = writableParent(config);
-        var owner = List.of(
-                Integer.toString(config.mainPort()),
+        var parent = findOrCreateWritableParent(config);
+        var ownerPortAndConfigPath = List.of(
+                Integer.toString(config.peerPort()),
                 Objects.toString(config.configRewrite().path(), ""));
-        for (var former : findReusableDirectories(parent, owner)) {
-            var claimed = tryLock(former, owner);
-            if (claimed != null) {
-                return claimed;
+        for (var reusableDirectory : findReusableDirectories(parent, ownerPortAndConfigPath)) {
+            var lockedDirectory = tryLock(reusableDirectory, ownerPortAndConfigPath);
+            if (lockedDirectory != null) {
+                return lockedDirectory;
             }
         }
-        for (int number = 1; ; number++) {
-            var path = parent.resolve(NAME_PREFIX + config.mainPort() + (number == 1 ? "" : "-" + number));
-            var claimed = tryCreate(path) ? tryLock(path, owner) : null;
-            if (claimed != null) {
-                return claimed;
+        for (int nameSuffix = 1; ; nameSuffix++) {
+            var path = parent.resolve(NAME_PREFIX + config.peerPort() + (nameSuffix == 1 ? "" : "-" + nameSuffix));
+            var lockedDirectory = tryCreate(path) ? tryLock(path, ownerPortAndConfigPath) : null;
+            if (lockedDirectory != null) {
+                return lockedDirectory;
             }
         }
     }
 
     /// `dir`, or the directory of sentinel.conf if `dir` is read-only. Redis Sentinel writes only there.
-    private static Path writableParent(SentinelConfig config) throws IOException {
+    private static Path findOrCreateWritableParent(SentinelConfig config) throws IOException {
         var directory = config.directives().directory();
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
@@ -65,8 +65,8 @@ public final class DataDirectory implements AutoCloseable {
         if (Files.isWritable(directory)) {
             return directory;
         }
-        var file = config.configRewrite().path();
-        var configDirectory = file == null ? null : file.getParent();
+        var configFile = config.configRewrite().path();
+        var configDirectory = configFile == null ? null : configFile.getParent();
         if (configDirectory == null || !Files.isWritable(configDirectory)) {
             throw new IOException("Cannot write to " + directory + ": set dir to a directory for the sentinel's data");
         }
@@ -74,15 +74,16 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// The directories with the same port or the same file, the best match first.
-    private static List<Path> findReusableDirectories(Path parent, List<String> owner) throws IOException {
+    private static List<Path> findReusableDirectories(Path parent, List<String> ownerPortAndConfigPath)
+            throws IOException {
         record Match(Path path, int score) {}
         var matches = new ArrayList<Match>();
         try (var directories = Files.newDirectoryStream(parent, NAME_PREFIX + "*")) {
             for (var directory : directories) {
-                var former = isTrusted(directory, parent) ? readOwnerRecord(directory) : List.<String>of();
-                if (former.size() == owner.size()) {
-                    int score = (former.getFirst().equals(owner.getFirst()) ? 2 : 0)
-                            + (former.getLast().equals(owner.getLast()) ? 1 : 0);
+                var recordedOwner = hasTrustedOwner(directory, parent) ? readOwnerRecord(directory) : List.<String>of();
+                if (recordedOwner.size() == ownerPortAndConfigPath.size()) {
+                    int score = (recordedOwner.getFirst().equals(ownerPortAndConfigPath.getFirst()) ? 2 : 0)
+                            + (recordedOwner.getLast().equals(ownerPortAndConfigPath.getLast()) ? 1 : 0);
                     matches.add(new Match(directory, score));
                 }
             }
@@ -96,12 +97,12 @@ public final class DataDirectory implements AutoCloseable {
 
     /// The port and the configuration file; empty if the directory has no readable record of them.
     private static List<String> readOwnerRecord(Path directory) throws IOException {
-        var file = directory.resolve(OWNER_FILE_NAME);
-        return Files.isReadable(file) ? Files.readAllLines(file) : List.of();
+        var ownerFile = directory.resolve(OWNER_FILE_NAME);
+        return Files.isReadable(ownerFile) ? Files.readAllLines(ownerFile) : List.of();
     }
 
     /// In a directory for all users, such as `/tmp`, another user could have prepared the subdirectory.
-    private static boolean isTrusted(Path directory, Path parent) throws IOException {
+    private static boolean hasTrustedOwner(Path directory, Path parent) throws IOException {
         if (!(Files.getAttribute(parent, "unix:mode") instanceof Integer mode) || (mode & STICKY_BIT) == 0) {
             return true;
         }
@@ -125,25 +126,26 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Returns null if another sentinel uses the directory.
-    private static @Nullable DataDirectory tryLock(Path directory, List<String> owner) throws IOException {
-        var channel = FileChannel.open(
+    private static @Nullable DataDirectory tryLock(Path directory, List<String> ownerPortAndConfigPath)
+            throws IOException {
+        var lockFileChannel = FileChannel.open(
                 directory.resolve("sentinel.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         boolean isLocked;
         try {
-            isLocked = channel.tryLock() != null;
+            isLocked = lockFileChannel.tryLock() != null;
         } catch (OverlappingFileLockException inThisProcess) {
             isLocked = false;
         }
         if (!isLocked) {
-            channel.close();
+            lockFileChannel.close();
             return null;
         }
-        if (!readOwnerRecord(directory).equals(owner)) { // a start must succeed on a full disk
-            var lines = String.join("\n", owner) + "\n";
-            DurableFile.write(directory.resolve(OWNER_FILE_NAME), lines.getBytes(StandardCharsets.UTF_8));
+        if (!readOwnerRecord(directory).equals(ownerPortAndConfigPath)) { // a start must succeed on a full disk
+            var ownerFileContent = String.join("\n", ownerPortAndConfigPath) + "\n";
+            DurableFile.write(directory.resolve(OWNER_FILE_NAME), ownerFileContent.getBytes(StandardCharsets.UTF_8));
             DurableFile.fsyncDirectoryOf(directory);
         }
-        return new DataDirectory(directory, channel);
+        return new DataDirectory(directory, lockFileChannel);
     }
 
     public Path path() {
@@ -152,6 +154,6 @@ public final class DataDirectory implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        lockFile.close();
+        lockFileChannel.close();
     }
 }

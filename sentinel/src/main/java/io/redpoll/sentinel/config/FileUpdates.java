@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Rewrites sentinel.conf in the background whenever the group's state changes.
 public final class FileUpdates implements AutoCloseable {
     private final SentinelRewrite configRewrite;
-    private final String selfId;
+    private final String ownSentinelId;
     private final Events events;
     private final ExecutorService writerExecutor = Executors.newSingleThreadExecutor(
             Thread.ofVirtual().name("sentinel.conf").factory());
@@ -21,16 +21,16 @@ public final class FileUpdates implements AutoCloseable {
     /// Whether the last attempt failed. Used only by the writer.
     private boolean hasLastWriteFailed;
 
-    /// @param selfId the id of this sentinel
-    public FileUpdates(SentinelRewrite configRewrite, String selfId, Events events) {
+    /// @param ownSentinelId the id of this sentinel
+    public FileUpdates(SentinelRewrite configRewrite, String ownSentinelId, Events events) {
         this.configRewrite = configRewrite;
-        this.selfId = selfId;
+        this.ownSentinelId = ownSentinelId;
         this.events = events;
     }
 
     /// Begins to follow a group. Call it after the group has got the content of the file, which would otherwise be
     /// overwritten.
-    public void listenTo(ControlGroup group) {
+    public void rewriteOnStateChanges(ControlGroup group) {
         if (configRewrite.path() == null) {
             return;
         }
@@ -45,7 +45,7 @@ public final class FileUpdates implements AutoCloseable {
 
     private void scheduleRewrite(ControlGroup group) {
         synchronized (this) {
-            configRewrite.updateMasters(group.state(), selfId);
+            configRewrite.updateMasters(group.state(), ownSentinelId);
         }
         try {
             if (!isWriteScheduled.getAndSet(true)) {

@@ -49,20 +49,20 @@ public final class LocalSettings {
     private final Map<ScriptKey, String> scriptPaths = new ConcurrentHashMap<>();
 
     /// For each master, the new name of each renamed command, whose name is in upper case.
-    private final Map<String, SortedMap<String, String>> renamedCommands = new ConcurrentHashMap<>();
+    private final Map<String, SortedMap<String, String>> commandRenamesByMaster = new ConcurrentHashMap<>();
 
     private record ScriptKey(String masterName, Script kind) {}
 
     /// @param lines the whole configuration of the process
     LocalSettings(ConfigLines lines, SentinelDirectives directives, SentinelRewrite configRewrite)
             throws ConfigFileException {
-        var own = lines.lines().stream()
+        var localSettingLines = lines.lines().stream()
                 .filter(line -> line.directiveName().equals("sentinel")
                         && !line.arguments().isEmpty())
                 .map(line -> new ConfigLines.Line(line.location(), line.text(), line.arguments()))
                 .filter(line -> isLocalDirective(line.directiveName()))
                 .toList();
-        this.currentValues = Config.of(new ConfigLines(null, own), DECLARED_SETTINGS);
+        this.currentValues = Config.of(new ConfigLines(null, localSettingLines), DECLARED_SETTINGS);
         this.directives = directives;
         this.configRewrite = configRewrite;
     }
@@ -84,7 +84,7 @@ public final class LocalSettings {
     }
 
     /// The parameters of SENTINEL CONFIG with their values.
-    public Map<String, String> parameters() {
+    public Map<String, String> configValuesByName() {
         var parameters = new LinkedHashMap<String, String>();
         DECLARED_SETTINGS
                 .declaredSettings()
@@ -94,14 +94,15 @@ public final class LocalSettings {
         return parameters;
     }
 
-    /// Changes all of these [parameters][#parameters()], or none. The next rewrite of the file stores them.
+    /// Changes all of these [parameters][#configValuesByName()], or none. The next rewrite of the file stores
+    /// them.
     ///
     /// @throws ConfigException with the error text of SENTINEL CONFIG SET
     public synchronized void set(Map<String, String> changes) throws ConfigException {
-        var before = parameters();
+        var previousValues = configValuesByName();
         for (var change : changes.entrySet()) {
             if (!trySet(change.getKey(), change.getValue())) {
-                before.forEach(this::trySet);
+                previousValues.forEach(this::trySet);
                 throw new ConfigException(
                         "Invalid value '" + change.getValue() + "' to SENTINEL CONFIG SET '" + change.getKey() + "'");
             }
@@ -126,55 +127,56 @@ public final class LocalSettings {
     /// The name under which the nodes of a master know a command.
     ///
     /// @param command in upper case
-    public String commandName(String master, String command) {
-        return renamedCommands
-                .getOrDefault(master, Collections.emptySortedMap())
+    public String renamedCommandName(String masterName, String command) {
+        return commandRenamesByMaster
+                .getOrDefault(masterName, Collections.emptySortedMap())
                 .getOrDefault(command, command);
     }
 
     /// Takes a renamed command from the configuration.
-    void addRenamedCommand(String master, String command, String newName) {
-        var names = renamedCommands.computeIfAbsent(master, _ -> new ConcurrentSkipListMap<>());
+    void setCommandRename(String masterName, String command, String newName) {
+        var newNamesByCommand = commandRenamesByMaster.computeIfAbsent(masterName, _ -> new ConcurrentSkipListMap<>());
         if (command.equalsIgnoreCase(newName)) {
-            names.remove(Ascii.toUpperCase(command));
+            newNamesByCommand.remove(Ascii.toUpperCase(command));
         } else {
-            names.put(Ascii.toUpperCase(command), newName);
+            newNamesByCommand.put(Ascii.toUpperCase(command), newName);
         }
-        if (names.isEmpty()) {
-            renamedCommands.remove(master);
+        if (newNamesByCommand.isEmpty()) {
+            commandRenamesByMaster.remove(masterName);
         }
     }
 
     /// Sets scripts that have passed [#requireScriptMayBeSet], and renames commands. The next rewrite of the file
     /// stores them.
     ///
-    /// @param paths an empty path removes a script
-    /// @param newNames a command's own name undoes its renaming
+    /// @param scriptPathsByKind an empty path removes a script
+    /// @param newNamesByCommand a command's own name undoes its renaming
     /// @throws ConfigException if there is no room; nothing is changed then
     public synchronized void setScriptsAndRenames(
-            String master, Map<Script, String> paths, Map<String, String> newNames) throws ConfigException {
-        long addedBytes = renamedCommandBytes(master, newNames);
-        for (var path : paths.values()) {
-            addedBytes += path.isEmpty() ? 0 : estimateLineHeapBytes(master, path);
+            String masterName, Map<Script, String> scriptPathsByKind, Map<String, String> newNamesByCommand)
+            throws ConfigException {
+        long addedBytes = renamedCommandBytes(masterName, newNamesByCommand);
+        for (var path : scriptPathsByKind.values()) {
+            addedBytes += path.isEmpty() ? 0 : estimateLineHeapBytes(masterName, path);
         }
-        if (addedBytes > 0 && usedBytes() + addedBytes > SCRIPT_AND_RENAME_BYTES_MAX) {
+        if (addedBytes > 0 && scriptAndRenameHeapBytes() + addedBytes > SCRIPT_AND_RENAME_BYTES_MAX) {
             throw new ConfigException("this sentinel has too many scripts and renamed commands");
         }
-        paths.forEach((kind, path) -> setScript(master, kind, path));
-        if (!newNames.isEmpty()) {
-            newNames.forEach((command, newName) -> addRenamedCommand(master, command, newName));
+        scriptPathsByKind.forEach((kind, path) -> setScript(masterName, kind, path));
+        if (!newNamesByCommand.isEmpty()) {
+            newNamesByCommand.forEach((command, newName) -> setCommandRename(masterName, command, newName));
             configRewrite.setLines(
-                    List.of("sentinel", "rename-command", master),
-                    renamedCommands.getOrDefault(master, Collections.emptySortedMap()).entrySet().stream()
+                    List.of("sentinel", "rename-command", masterName),
+                    commandRenamesByMaster.getOrDefault(masterName, Collections.emptySortedMap()).entrySet().stream()
                             .map(entry -> List.of(entry.getKey(), entry.getValue()))
                             .toList());
         }
     }
 
-    private long usedBytes() {
+    private long scriptAndRenameHeapBytes() {
         long bytes = 0;
-        for (var names : renamedCommands.entrySet()) {
-            bytes += renamedCommandBytes(names.getKey(), names.getValue());
+        for (var masterRenames : commandRenamesByMaster.entrySet()) {
+            bytes += renamedCommandBytes(masterRenames.getKey(), masterRenames.getValue());
         }
         for (var script : scriptPaths.entrySet()) {
             bytes += estimateLineHeapBytes(script.getKey().masterName(), script.getValue());
@@ -182,28 +184,28 @@ public final class LocalSettings {
         return bytes;
     }
 
-    private static long renamedCommandBytes(String master, Map<String, String> newNames) {
-        return newNames.entrySet().stream()
+    private static long renamedCommandBytes(String masterName, Map<String, String> newNamesByCommand) {
+        return newNamesByCommand.entrySet().stream()
                 .filter(name -> !name.getKey().equalsIgnoreCase(name.getValue()))
-                .mapToLong(name -> estimateLineHeapBytes(master, name.getKey() + name.getValue()))
+                .mapToLong(name -> estimateLineHeapBytes(masterName, name.getKey() + name.getValue()))
                 .sum();
     }
 
     /// Estimates the heap for a line of the file, in which a character may take four.
-    private static long estimateLineHeapBytes(String master, String values) {
-        return 256 + 4L * (master.length() + values.length());
+    private static long estimateLineHeapBytes(String masterName, String valuesText) {
+        return 256 + 4L * (masterName.length() + valuesText.length());
     }
 
     /// The path of a master's script, as it was configured. The scripts of `*` apply to masters that have none.
-    public Optional<String> scriptPath(String master, Script kind) {
-        return Optional.ofNullable(scriptPaths.get(new ScriptKey(master, kind)))
+    public Optional<String> scriptPath(String masterName, Script kind) {
+        return Optional.ofNullable(scriptPaths.get(new ScriptKey(masterName, kind)))
                 .or(() -> Optional.ofNullable(scriptPaths.get(new ScriptKey(ControlState.ALL_SHARDS_NAME, kind))));
     }
 
     /// Takes a script from the configuration.
-    void addScript(String master, Script kind, String path) throws ConfigException {
+    void addScript(String masterName, Script kind, String path) throws ConfigException {
         requireExecutable(kind, path);
-        scriptPaths.put(new ScriptKey(master, kind), path);
+        scriptPaths.put(new ScriptKey(masterName, kind), path);
     }
 
     /// Checks whether SENTINEL SET may set this script.
@@ -230,13 +232,13 @@ public final class LocalSettings {
         throw new ConfigException(kind.notExecutableMessage());
     }
 
-    private void setScript(String master, Script kind, String path) {
+    private void setScript(String masterName, Script kind, String path) {
         if (path.isEmpty()) {
-            scriptPaths.remove(new ScriptKey(master, kind));
+            scriptPaths.remove(new ScriptKey(masterName, kind));
         } else {
-            scriptPaths.put(new ScriptKey(master, kind), path);
+            scriptPaths.put(new ScriptKey(masterName, kind), path);
         }
         configRewrite.setLine(
-                List.of("sentinel", kind.directive(), master), path.isEmpty() ? List.of() : List.of(path));
+                List.of("sentinel", kind.directive(), masterName), path.isEmpty() ? List.of() : List.of(path));
     }
 }

@@ -63,10 +63,10 @@ public enum MasterSetting {
     private static final Set<String> IGNORED_DIRECTIVES =
             Set.of("master-reboot-down-after-period", "primary-reboot-down-after-period");
 
-    private final String directive;
+    private final String directiveName;
 
-    MasterSetting(String directive) {
-        this.directive = directive;
+    MasterSetting(String directiveName) {
+        this.directiveName = directiveName;
     }
 
     /// @throws IllegalArgumentException if the value is not valid
@@ -75,10 +75,10 @@ public enum MasterSetting {
     /// The value as it is written in a file; empty if it is not set.
     String formatValue(Settings settings) {
         return switch (this) {
-            case QUORUM -> formatIfSet(settings.getQuorum());
-            case DOWN_AFTER -> formatIfSet(settings.getDownAfterMs());
-            case FAILOVER_TIMEOUT -> formatIfSet(settings.getFailoverTimeoutMs());
-            case PARALLEL_SYNCS -> formatIfSet(settings.getParallelSyncs());
+            case QUORUM -> formatIfPositive(settings.getQuorum());
+            case DOWN_AFTER -> formatIfPositive(settings.getDownAfterMs());
+            case FAILOVER_TIMEOUT -> formatIfPositive(settings.getFailoverTimeoutMs());
+            case PARALLEL_SYNCS -> formatIfPositive(settings.getParallelSyncs());
             case AUTH_USER -> settings.getAuthUser();
             case AUTH_PASS -> settings.getAuthPass();
             case CRASH_DETECTION ->
@@ -90,18 +90,18 @@ public enum MasterSetting {
         };
     }
 
-    private static String formatIfSet(int number) {
+    private static String formatIfPositive(int number) {
         return number <= 0 ? "" : Integer.toString(number);
     }
 
-    String directive() {
-        return directive;
+    String directiveName() {
+        return directiveName;
     }
 
     public static Optional<MasterSetting> of(String directive) {
-        var lower = Ascii.toLowerCase(directive);
+        var lowerCaseDirective = Ascii.toLowerCase(directive);
         for (var setting : values()) {
-            if (setting.directive.equals(lower)) {
+            if (setting.directiveName.equals(lowerCaseDirective)) {
                 return Optional.of(setting);
             }
         }

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// @param localSettings the settings of this sentinel that commands can change
 /// @param configRewrite writes changes back to sentinel.conf
 /// @param directory keeps the identity, the group's log and its snapshots: `dir`, or a [DataDirectory] below it
-/// @param peers `sentinel peers`: RESP addresses of all sentinels, with or without this one
+/// @param configuredPeers `sentinel peers`: RESP addresses of all sentinels, with or without this one
 /// @param knownSentinels `sentinel known-sentinel`: the other sentinels of all masters, each once
-/// @param knownReplicas `sentinel known-replica`, by the name of the master
+/// @param knownReplicasByMaster `sentinel known-replica`, by the name of the master
 /// @param raftTiming `sentinel election-timeout`
 /// @param sentinelId `sentinel myid`; null to create one at the first start
 /// @param newClusterSize `sentinel create-cluster`; null if an operator creates the cluster
@@ -32,70 +32,70 @@ public record SentinelConfig(
         LocalSettings localSettings,
         SentinelRewrite configRewrite,
         Path directory,
-        List<HostAndPort> peers,
+        List<HostAndPort> configuredPeers,
         List<HostAndPort> knownSentinels,
-        Map<String, List<HostAndPort>> knownReplicas,
+        Map<String, List<HostAndPort>> knownReplicasByMaster,
         RaftTiming raftTiming,
         @Nullable String sentinelId,
         @Nullable NewClusterSize newClusterSize,
         List<MasterDirectives> masters) {
     public SentinelConfig {
-        peers = List.copyOf(peers);
+        configuredPeers = List.copyOf(configuredPeers);
         knownSentinels = List.copyOf(knownSentinels);
-        knownReplicas = Map.copyOf(knownReplicas);
+        knownReplicasByMaster = Map.copyOf(knownReplicasByMaster);
         masters = List.copyOf(masters);
     }
 
     /// The same configuration with another directory for the data.
-    public SentinelConfig withDirectory(Path data) {
+    public SentinelConfig withDirectory(Path dataDirectory) {
         return new SentinelConfig(
                 directives,
                 localSettings,
                 configRewrite,
-                data,
-                peers,
+                dataDirectory,
+                configuredPeers,
                 knownSentinels,
-                knownReplicas,
+                knownReplicasByMaster,
                 raftTiming,
                 sentinelId,
                 newClusterSize,
                 masters);
     }
 
-    public ServerConfig server() {
+    public ServerConfig serverConfig() {
         return ServerConfig.of(directives.config());
     }
 
-    public ProcessConfig process() {
+    public ProcessConfig processConfig() {
         return ProcessConfig.of(directives.config());
     }
 
-    public TlsConfig tls() {
+    public TlsConfig tlsConfig() {
         return TlsDirectives.of(directives.config());
     }
 
-    public MetricsConfig metrics() {
+    public MetricsConfig metricsConfig() {
         return MetricsConfig.of(directives.config());
     }
 
     /// `port`: for RESP without TLS; 0 for none.
     public int port() {
-        return server().port();
+        return serverConfig().port();
     }
 
     /// The port that identifies this sentinel: the RESP port, or the TLS port if it is the only one or if servers
     /// connect with TLS.
-    public int mainPort() {
-        return server().peerPort();
+    public int peerPort() {
+        return serverConfig().peerPort();
     }
 
     /// `bind`: addresses to listen on; empty for all.
     public List<String> bindAddresses() {
-        return server().hasDefaultBind() ? List.of() : server().bindAddresses();
+        return serverConfig().hasDefaultBind() ? List.of() : serverConfig().bindAddresses();
     }
 
     /// `requirepass`; empty for none.
-    public String password() {
+    public String requirepass() {
         return directives.password();
     }
 
@@ -126,9 +126,9 @@ public record SentinelConfig(
     }
 
     /// The settings of a master in the file.
-    public Settings masterSettings(String name) {
+    public Settings masterSettings(String masterName) {
         return masters.stream()
-                .filter(master -> master.name().equals(name))
+                .filter(master -> master.name().equals(masterName))
                 .map(MasterDirectives::settings)
                 .findFirst()
                 .orElse(Settings.getDefaultInstance());

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 public final class SentinelFile {
     private static final int PORT_MAX = 65_535;
 
-    private final List<HostAndPort> peers = new ArrayList<>();
+    private final List<HostAndPort> configuredPeers = new ArrayList<>();
     private final List<HostAndPort> knownSentinels = new ArrayList<>();
     private RaftTiming raftTiming = RaftTiming.DEFAULT;
     private @Nullable String sentinelId;
     private @Nullable NewClusterSize newClusterSize;
-    private final Map<String, MasterDirectives> masters = new LinkedHashMap<>();
-    private final Map<String, List<HostAndPort>> knownReplicas = new LinkedHashMap<>();
+    private final Map<String, MasterDirectives> mastersByName = new LinkedHashMap<>();
+    private final Map<String, List<HostAndPort>> knownReplicasByMaster = new LinkedHashMap<>();
     private final List<String> ignoredDirectives = new ArrayList<>();
 
     /// Parses all lines.
@@ -35,32 +35,32 @@ public final class SentinelFile {
     public SentinelConfig read(ConfigLines lines) throws ConfigFileException {
         var directives = SentinelDirectives.read(lines);
         ignoredDirectives.addAll(directives.ignoredDirectives());
-        var file = new SentinelRewrite(lines);
-        var local = new LocalSettings(lines, directives, file);
+        var configRewrite = new SentinelRewrite(lines);
+        var localSettings = new LocalSettings(lines, directives, configRewrite);
         for (var line : lines.lines()) {
             try {
                 // Without arguments, it is the option of `redis-server --sentinel`.
                 if (line.directiveName().equals("sentinel") && !line.arguments().isEmpty()) {
-                    readSentinelLine(line.arguments(), local);
+                    readSentinelLine(line.arguments(), localSettings);
                 }
-            } catch (ConfigException wrong) {
-                throw line.invalidLineError(wrong.reason());
-            } catch (NumberFormatException wrong) {
+            } catch (ConfigException invalidValue) {
+                throw line.invalidLineError(invalidValue.reason());
+            } catch (NumberFormatException invalidValue) {
                 throw line.invalidLineError("argument must be a number");
             }
         }
         return new SentinelConfig(
                 directives,
-                local,
-                file,
+                localSettings,
+                configRewrite,
                 directives.directory(),
-                peers,
+                configuredPeers,
                 knownSentinels.stream().distinct().toList(),
-                knownReplicas,
+                knownReplicasByMaster,
                 raftTiming,
                 sentinelId,
                 newClusterSize,
-                List.copyOf(masters.values()));
+                List.copyOf(mastersByName.values()));
     }
 
     /// Directives that have no effect, for one line in the log.
@@ -69,30 +69,35 @@ public final class SentinelFile {
     }
 
     /// @param words those after `sentinel`
-    private void readSentinelLine(List<String> words, LocalSettings local) throws ConfigException {
+    private void readSentinelLine(List<String> words, LocalSettings localSettings) throws ConfigException {
         var directive = Ascii.toLowerCase(words.getFirst());
-        var values = words.subList(1, words.size());
+        var arguments = words.subList(1, words.size());
         var setting = MasterSetting.of(directive);
         var script = Script.of(directive);
         switch (directive) {
-            case "monitor" -> addMonitoredMaster(values);
-            case "peers" -> addPeers(values);
-            case "known-sentinel" -> addKnownSentinel(values);
-            case "known-replica", "known-slave" -> addKnownReplica(requireValueCount(3, values));
+            case "monitor" -> addMonitoredMaster(arguments);
+            case "peers" -> addPeers(arguments);
+            case "known-sentinel" -> addKnownSentinel(arguments);
+            case "known-replica", "known-slave" -> addKnownReplica(requireValueCount(3, arguments));
             case "rename-command" ->
-                local.addRenamedCommand(requireValueCount(3, values).getFirst(), values.get(1), values.get(2));
-            case "election-timeout" -> raftTiming = parseRaftTiming(values);
-            case "create-cluster" -> newClusterSize = parseNewClusterSize(values);
-            case "myid" -> sentinelId = requireValueCount(1, values).getFirst();
+                localSettings.setCommandRename(
+                        requireValueCount(3, arguments).getFirst(), arguments.get(1), arguments.get(2));
+            case "election-timeout" -> raftTiming = parseRaftTiming(arguments);
+            case "create-cluster" -> newClusterSize = parseNewClusterSize(arguments);
+            case "myid" -> sentinelId = requireValueCount(1, arguments).getFirst();
             case "current-epoch", "config-epoch", "leader-epoch" -> {} // written by Redis; our epochs are on the nodes
             default -> {
                 if (setting.isPresent()) {
-                    boolean isForAll = setting.get() == MasterSetting.CRASH_DETECTION && values.size() == 1;
+                    boolean appliesToAllMasters =
+                            setting.get() == MasterSetting.CRASH_DETECTION && arguments.size() == 1;
                     applyMasterSetting(
                             setting.get(),
-                            isForAll ? List.of(ControlState.ALL_SHARDS_NAME, values.getFirst()) : values);
+                            appliesToAllMasters
+                                    ? List.of(ControlState.ALL_SHARDS_NAME, arguments.getFirst())
+                                    : arguments);
                 } else if (script.isPresent()) {
-                    local.addScript(requireValueCount(2, values).getFirst(), script.get(), values.getLast());
+                    localSettings.addScript(
+                            requireValueCount(2, arguments).getFirst(), script.get(), arguments.getLast());
                 } else if (MasterSetting.isIgnored(directive)) {
                     ignoredDirectives.add("sentinel " + directive);
                 } else if (!LocalSettings.isLocalDirective(directive)) {
@@ -102,96 +107,100 @@ public final class SentinelFile {
         }
     }
 
-    private void addMonitoredMaster(List<String> values) throws ConfigException {
-        if (values.size() != 4) {
+    private void addMonitoredMaster(List<String> arguments) throws ConfigException {
+        if (arguments.size() != 4) {
             throw new ConfigException("sentinel monitor needs a name, a host, a port and a quorum");
         }
-        var name = values.get(0);
-        if (name.equals(ControlState.ALL_SHARDS_NAME)) {
+        var masterName = arguments.get(0);
+        if (masterName.equals(ControlState.ALL_SHARDS_NAME)) {
             throw new ConfigException("'*' stands for every shard of the cluster and cannot be monitored itself");
         }
-        var address = new HostAndPort(values.get(1), parsePort(values.get(2)));
-        int quorum = Integer.parseInt(values.get(3));
+        var address = new HostAndPort(arguments.get(1), parsePort(arguments.get(2)));
+        int quorum = Integer.parseInt(arguments.get(3));
         if (quorum <= 0) {
             throw new ConfigException("Quorum must be 1 or greater.");
         }
-        var known = masterSettings(name).toBuilder().setQuorum(quorum).build();
-        masters.put(name, new MasterDirectives(name, address, known));
+        var settingsWithQuorum =
+                masterSettings(masterName).toBuilder().setQuorum(quorum).build();
+        mastersByName.put(masterName, new MasterDirectives(masterName, address, settingsWithQuorum));
     }
 
-    private void applyMasterSetting(MasterSetting setting, List<String> values) throws ConfigException {
-        if (values.size() != 2) {
+    private void applyMasterSetting(MasterSetting setting, List<String> arguments) throws ConfigException {
+        if (arguments.size() != 2) {
             throw new ConfigException("wrong number of arguments");
         }
-        var name = values.get(0);
-        var settings = masterSettings(name).toBuilder();
-        if (!setting.setIfValid(settings, values.get(1))) {
+        var masterName = arguments.get(0);
+        var settings = masterSettings(masterName).toBuilder();
+        if (!setting.setIfValid(settings, arguments.get(1))) {
             throw new ConfigException(
                     switch (setting) {
                         case CRASH_DETECTION -> "argument must be 'yes' or 'no'";
                         case AUTH_PASS -> "the password must be UTF-8";
-                        default -> "'" + values.get(1) + "' is not a positive number";
+                        default -> "'" + arguments.get(1) + "' is not a positive number";
                     });
         }
-        var known = masters.get(name);
-        masters.put(name, new MasterDirectives(name, known == null ? null : known.address(), settings.build()));
+        var existingMaster = mastersByName.get(masterName);
+        mastersByName.put(
+                masterName,
+                new MasterDirectives(
+                        masterName, existingMaster == null ? null : existingMaster.address(), settings.build()));
     }
 
-    private Settings masterSettings(String name) {
-        var known = masters.get(name);
-        return known == null ? Settings.getDefaultInstance() : known.settings();
+    private Settings masterSettings(String masterName) {
+        var existingMaster = mastersByName.get(masterName);
+        return existingMaster == null ? Settings.getDefaultInstance() : existingMaster.settings();
     }
 
-    private void addPeers(List<String> values) throws ConfigException {
-        for (var value : values) {
+    private void addPeers(List<String> arguments) throws ConfigException {
+        for (var value : arguments) {
             var peer = AddressValues.parse(value);
-            peers.add(new HostAndPort(peer.host(), parsePort(String.valueOf(peer.port()))));
+            configuredPeers.add(new HostAndPort(peer.host(), parsePort(String.valueOf(peer.port()))));
         }
     }
 
-    /// @param values the master's name, a host, a port, and usually an id
-    private void addKnownSentinel(List<String> values) throws ConfigException {
-        if (values.size() != 3 && values.size() != 4) {
+    /// @param arguments the master's name, a host, a port, and usually an id
+    private void addKnownSentinel(List<String> arguments) throws ConfigException {
+        if (arguments.size() != 3 && arguments.size() != 4) {
             throw new ConfigException("wrong number of arguments");
         }
         // Redis writes port 0 for a sentinel whose address another one has taken.
-        if (!values.get(2).equals("0")) {
-            knownSentinels.add(new HostAndPort(values.get(1), parsePort(values.get(2))));
+        if (!arguments.get(2).equals("0")) {
+            knownSentinels.add(new HostAndPort(arguments.get(1), parsePort(arguments.get(2))));
         }
     }
 
-    private void addKnownReplica(List<String> values) throws ConfigException {
-        knownReplicas
-                .computeIfAbsent(values.get(0), name -> new ArrayList<>())
-                .add(new HostAndPort(values.get(1), parsePort(values.get(2))));
+    private void addKnownReplica(List<String> arguments) throws ConfigException {
+        knownReplicasByMaster
+                .computeIfAbsent(arguments.get(0), name -> new ArrayList<>())
+                .add(new HostAndPort(arguments.get(1), parsePort(arguments.get(2))));
     }
 
-    private static RaftTiming parseRaftTiming(List<String> values) throws ConfigException {
-        if (values.size() != 2) {
+    private static RaftTiming parseRaftTiming(List<String> arguments) throws ConfigException {
+        if (arguments.size() != 2) {
             throw new ConfigException("sentinel election-timeout needs two times in milliseconds");
         }
-        int min = Integer.parseInt(values.get(0));
-        int max = Integer.parseInt(values.get(1));
-        if (min < 50 || max <= min) {
+        int electionTimeoutMsMin = Integer.parseInt(arguments.get(0));
+        int electionTimeoutMsMax = Integer.parseInt(arguments.get(1));
+        if (electionTimeoutMsMin < 50 || electionTimeoutMsMax <= electionTimeoutMsMin) {
             throw new ConfigException("election timeouts must be at least 50 ms, the second above the first");
         }
-        return new RaftTiming(min, max);
+        return new RaftTiming(electionTimeoutMsMin, electionTimeoutMsMax);
     }
 
-    private static NewClusterSize parseNewClusterSize(List<String> values) throws ConfigException {
-        if (values.size() != 2) {
+    private static NewClusterSize parseNewClusterSize(List<String> arguments) throws ConfigException {
+        if (arguments.size() != 2) {
             throw new ConfigException("sentinel create-cluster needs the number of shards and of replicas of each");
         }
-        int shards = Integer.parseInt(values.get(0));
-        int replicas = Integer.parseInt(values.get(1));
-        if (shards < 1
-                || shards > NewClusterSize.SHARDS_MAX
-                || replicas < 0
-                || replicas > NewClusterSize.REPLICAS_MAX) {
+        int shardCount = Integer.parseInt(arguments.get(0));
+        int replicasPerShard = Integer.parseInt(arguments.get(1));
+        if (shardCount < 1
+                || shardCount > NewClusterSize.SHARDS_MAX
+                || replicasPerShard < 0
+                || replicasPerShard > NewClusterSize.REPLICAS_PER_SHARD_MAX) {
             throw new ConfigException("sentinel create-cluster takes 1 to " + NewClusterSize.SHARDS_MAX
-                    + " shards and 0 to " + NewClusterSize.REPLICAS_MAX + " replicas of each");
+                    + " shards and 0 to " + NewClusterSize.REPLICAS_PER_SHARD_MAX + " replicas of each");
         }
-        return new NewClusterSize(shards, replicas);
+        return new NewClusterSize(shardCount, replicasPerShard);
     }
 
     private static int parsePort(String text) throws ConfigException {
@@ -202,10 +211,10 @@ public final class SentinelFile {
         return port;
     }
 
-    private static List<String> requireValueCount(int count, List<String> values) throws ConfigException {
-        if (values.size() != count) {
+    private static List<String> requireValueCount(int expectedCount, List<String> arguments) throws ConfigException {
+        if (arguments.size() != expectedCount) {
             throw new ConfigException("wrong number of arguments");
         }
-        return values;
+        return arguments;
     }
 }

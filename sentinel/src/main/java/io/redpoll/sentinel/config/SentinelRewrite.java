@@ -44,10 +44,10 @@ public final class SentinelRewrite {
     private static final String MONITOR_KEYWORD = "monitor";
 
     /// After removals of this size, those of lines that are not in the file are forgotten.
-    private static final int REMOVAL_RECORD_BYTES_MAX = 256 << 10;
+    private static final int REMOVAL_BYTES_BEFORE_PRUNE = 256 << 10;
 
     /// The limit for the lines about masters. A rewrite has several copies of the file on the heap.
-    private static final long MASTER_LINE_CHARS_MAX = StateLimits.PROCESS_WIDE.heapBytes() / 32;
+    private static final long MASTER_LINE_CHARS_MAX = StateLimits.PROCESS_WIDE.heapBudgetBytes() / 32;
 
     /// The directives that have several values but are not about a master.
     private static final Set<String> GLOBAL_DIRECTIVES = Set.of("peers", "election-timeout", "create-cluster");
@@ -82,13 +82,13 @@ public final class SentinelRewrite {
     }
 
     /// Everything that the lines about a master depend on.
-    private record Master(Shard shard, Settings settings, List<List<String>> sentinels) {}
+    private record Master(Shard shard, Settings settings, List<List<String>> otherSentinelLines) {}
 
     private final @Nullable Path path;
     private final Set<Key> keysSetOutsideFile;
 
     /// The checksums that were in the file at the start.
-    private final Set<String> checksumsAtStart;
+    private final Set<String> valueChecksumsAtStartup;
 
     /// The values for each key that must be written, a list of words for each line.
     private final Map<Key, List<List<String>>> pendingLinesByKey = new LinkedHashMap<>();
@@ -102,21 +102,21 @@ public final class SentinelRewrite {
     private final Set<Key> keysInFile = new HashSet<>();
 
     /// The length of the lines about masters, also of those that the file had at the start.
-    private final Map<Key, Long> charsByKey = new HashMap<>();
+    private final Map<Key, Long> masterLineCharsByKey = new HashMap<>();
 
     /// The masters of the last state, by name. Most entries change only one, and the group waits while they are noted.
-    private Map<String, Master> lastMastersByName = Map.of();
+    private Map<String, Master> lastRecordedMastersByName = Map.of();
 
     private long masterLineChars;
-    private long removalRecordBytes;
+    private long removalBytesSincePrune;
 
     /// Held while the file is written, so that callers who only note a change never wait for the disk.
     private final Object writeLock = new Object();
 
-    private final AtomicLong startedWriteCalls = new AtomicLong();
+    private final AtomicLong writeRequestCount = new AtomicLong();
 
     /// How many calls of [#writeFile()] had begun before the last successful rewrite. Guarded by [#writeLock].
-    private long writeCallsCoveredByLastRewrite;
+    private long writeRequestsFulfilled;
 
     SentinelRewrite(ConfigLines lines) {
         path = lines.mainFile();
@@ -125,8 +125,9 @@ public final class SentinelRewrite {
             var key = keyOf(words);
             keysInFile.add(key);
             if (lines.isInMainFile(line) && isAboutMaster(key, key.userOrMasterName())) {
-                long chars = lineChars(key, List.of(words.subList(key.words().size(), words.size())));
-                charsByKey.merge(key, chars, Long::sum);
+                long chars =
+                        estimateLineChars(key, List.of(words.subList(key.words().size(), words.size())));
+                masterLineCharsByKey.merge(key, chars, Long::sum);
                 masterLineChars += chars;
             }
         }
@@ -134,7 +135,7 @@ public final class SentinelRewrite {
                 .filter(line -> !lines.isInMainFile(line))
                 .map(line -> keyOf(line.words()))
                 .collect(Collectors.toSet());
-        checksumsAtStart = path == null ? Set.of() : readChecksums(path);
+        valueChecksumsAtStartup = path == null ? Set.of() : readChecksums(path);
     }
 
     private static Set<String> readChecksums(Path file) {
@@ -155,8 +156,8 @@ public final class SentinelRewrite {
     }
 
     /// The origin of the address in `sentinel monitor`.
-    public Origin addressOrigin(String master, HostAndPort address) {
-        return valueOrigin(master, MONITOR_KEYWORD, address.host() + " " + address.port());
+    public Origin addressOrigin(String masterName, HostAndPort address) {
+        return valueOrigin(masterName, MONITOR_KEYWORD, address.host() + " " + address.port());
     }
 
     /// The part of a master's configured settings that has this origin.
@@ -164,58 +165,60 @@ public final class SentinelRewrite {
         if (master.address() == null) {
             return origin == Origin.CONFIGURATION ? master.settings() : Settings.getDefaultInstance();
         }
-        var part = Settings.newBuilder();
+        var matchingSettings = Settings.newBuilder();
         for (var setting : MasterSetting.values()) {
             var value = setting.formatValue(master.settings());
-            if (!value.isEmpty() && valueOrigin(master.name(), setting.directive(), value) == origin) {
-                setting.parseInto(part, value);
+            if (!value.isEmpty() && valueOrigin(master.name(), setting.directiveName(), value) == origin) {
+                setting.parseInto(matchingSettings, value);
             }
         }
-        return part.build();
+        return matchingSettings.build();
     }
 
-    private Origin valueOrigin(String master, String directive, String value) {
-        if (checksumsAtStart.isEmpty()
-                || isSetOutsideFile(MONITOR_KEYWORD, master)
-                || isSetOutsideFile(directive, master)) {
+    private Origin valueOrigin(String masterName, String directive, String value) {
+        if (valueChecksumsAtStartup.isEmpty()
+                || isSetOutsideFile(MONITOR_KEYWORD, masterName)
+                || isSetOutsideFile(directive, masterName)) {
             return Origin.CONFIGURATION;
         }
-        return checksumsAtStart.contains(checksum(master, directive, value)) ? Origin.WRITTEN : Origin.EDITED;
+        return valueChecksumsAtStartup.contains(checksum(masterName, directive, value))
+                ? Origin.WRITTEN
+                : Origin.EDITED;
     }
 
-    private boolean isSetOutsideFile(String directive, String master) {
-        return keysSetOutsideFile.contains(Key.of(SENTINEL_KEYWORD, directive, master));
+    private boolean isSetOutsideFile(String directive, String masterName) {
+        return keysSetOutsideFile.contains(Key.of(SENTINEL_KEYWORD, directive, masterName));
     }
 
-    private static String checksum(String master, String directive, String value) {
-        var sum = new CRC32();
-        sum.update(String.join("\0", master, directive, value).getBytes(StandardCharsets.UTF_8));
-        return Long.toString(sum.getValue(), Character.MAX_RADIX);
+    private static String checksum(String masterName, String directive, String value) {
+        var crc = new CRC32();
+        crc.update(String.join("\0", masterName, directive, value).getBytes(StandardCharsets.UTF_8));
+        return Long.toString(crc.getValue(), Character.MAX_RADIX);
     }
 
     /// Notes the line for a key, for the next [#writeFile()].
     ///
     /// @param values empty to remove the line
-    public synchronized void setLine(List<String> key, List<String> values) {
-        setLines(key, values.isEmpty() ? List.of() : List.of(values));
+    public synchronized void setLine(List<String> keyWords, List<String> values) {
+        setLines(keyWords, values.isEmpty() ? List.of() : List.of(values));
     }
 
-    synchronized void setLines(List<String> words, List<List<String>> lines) {
-        var key = new Key(words);
+    synchronized void setLines(List<String> keyWords, List<List<String>> lines) {
+        var key = new Key(keyWords);
         if (keysSetOutsideFile.contains(key)) {
             return;
         }
-        var former = pendingLinesByKey.put(key, lines);
-        if (lines.isEmpty() && !lines.equals(former)) {
+        var previousLines = pendingLinesByKey.put(key, lines);
+        if (lines.isEmpty() && !lines.equals(previousLines)) {
             countRemovalAndPrune(key.userOrMasterName());
         }
     }
 
     /// Keeps the notes from growing if clients add and remove ever new users or masters.
     private void countRemovalAndPrune(String name) {
-        removalRecordBytes += 128 + 2L * name.length();
-        if (removalRecordBytes > REMOVAL_RECORD_BYTES_MAX) {
-            removalRecordBytes = 0;
+        removalBytesSincePrune += 128 + 2L * name.length();
+        if (removalBytesSincePrune > REMOVAL_BYTES_BEFORE_PRUNE) {
+            removalBytesSincePrune = 0;
             pendingLinesByKey
                     .entrySet()
                     .removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
@@ -226,39 +229,41 @@ public final class SentinelRewrite {
 
     /// Notes that a master is no longer monitored. Its scripts and renamed commands stay, because they do not belong to
     /// the group.
-    public synchronized void removeMaster(String master) {
-        removedMasters.add(master);
-        checksumsByMaster.remove(master);
-        charsByKey.keySet().removeIf(key -> isAboutMaster(key, master));
-        masterLineChars =
-                charsByKey.values().stream().mapToLong(Long::longValue).sum();
-        lastMastersByName = Map.of(); // lines that were too long may fit now
-        pendingLinesByKey.keySet().removeIf(key -> isAboutMaster(key, master));
-        countRemovalAndPrune(master);
+    public synchronized void removeMaster(String masterName) {
+        removedMasters.add(masterName);
+        checksumsByMaster.remove(masterName);
+        masterLineCharsByKey.keySet().removeIf(key -> isAboutMaster(key, masterName));
+        masterLineChars = masterLineCharsByKey.values().stream()
+                .mapToLong(Long::longValue)
+                .sum();
+        lastRecordedMastersByName = Map.of(); // lines that were too long may fit now
+        pendingLinesByKey.keySet().removeIf(key -> isAboutMaster(key, masterName));
+        countRemovalAndPrune(masterName);
     }
 
     /// Notes the monitored masters as they are now. A master that the state lacks keeps its lines, because the state
     /// may be incomplete. So does one whose lines would be invalid or too long: the Raft log still has it.
     ///
-    /// @param selfId the id of this sentinel
-    public synchronized void updateMasters(ControlState state, String selfId) {
-        var others = state.sentinels().stream()
-                .filter(other -> !other.getId().equals(selfId) && !other.getInNode() && isValidPort(other.getPort()))
+    /// @param ownSentinelId the id of this sentinel
+    public synchronized void updateMasters(ControlState state, String ownSentinelId) {
+        var otherSentinelLines = state.sentinels().stream()
+                .filter(other ->
+                        !other.getId().equals(ownSentinelId) && !other.getInNode() && isValidPort(other.getPort()))
                 .map(other -> List.of(other.getHost(), Integer.toString(other.getPort()), other.getId()))
                 .toList();
         var masters = new HashMap<String, Master>();
         for (var shard : state.shards()) {
-            var settings = state.settings(shard.name());
+            var settings = state.settingsOfShard(shard.name());
             // The settings follow the address in an entry of their own.
             if (belongsInFile(shard) && settings.getQuorum() > 0 && !isSetOutsideFile(MONITOR_KEYWORD, shard.name())) {
-                var master = new Master(shard, settings, others);
+                var master = new Master(shard, settings, otherSentinelLines);
                 masters.put(shard.name(), master);
-                if (!master.equals(lastMastersByName.get(shard.name()))) {
-                    updateMasterLines(shard, settings, others);
+                if (!master.equals(lastRecordedMastersByName.get(shard.name()))) {
+                    updateMasterLines(shard, settings, otherSentinelLines);
                 }
             }
         }
-        lastMastersByName = masters;
+        lastRecordedMastersByName = masters;
     }
 
     private static boolean belongsInFile(Shard shard) {
@@ -271,66 +276,69 @@ public final class SentinelRewrite {
         return port > 0 && port <= StateLimits.PORT_MAX;
     }
 
-    private void updateMasterLines(Shard shard, Settings settings, List<List<String>> sentinels) {
+    private void updateMasterLines(Shard shard, Settings settings, List<List<String>> otherSentinelLines) {
         var name = shard.name();
         var host = shard.master().getHost();
         var port = Integer.toString(shard.master().getPort());
         var checksums = new ArrayList<>(List.of(checksum(name, MONITOR_KEYWORD, host + " " + port)));
-        var byDirective = new LinkedHashMap<String, List<List<String>>>();
-        byDirective.put(MONITOR_KEYWORD, List.of(List.of(host, port, Integer.toString(settings.getQuorum()))));
+        var linesByDirective = new LinkedHashMap<String, List<List<String>>>();
+        linesByDirective.put(MONITOR_KEYWORD, List.of(List.of(host, port, Integer.toString(settings.getQuorum()))));
         for (var setting : MasterSetting.values()) {
             var value = setting.formatValue(settings);
             boolean hasLine = !value.isEmpty() && setting != MasterSetting.QUORUM;
-            byDirective.put(setting.directive(), hasLine ? List.of(List.of(value)) : List.of());
-            if (!value.isEmpty() && !isSetOutsideFile(setting.directive(), name)) {
-                checksums.add(checksum(name, setting.directive(), value));
+            linesByDirective.put(setting.directiveName(), hasLine ? List.of(List.of(value)) : List.of());
+            if (!value.isEmpty() && !isSetOutsideFile(setting.directiveName(), name)) {
+                checksums.add(checksum(name, setting.directiveName(), value));
             }
         }
-        var replicas = shard.replicas().stream()
+        var replicaLines = shard.replicas().stream()
                 .filter(replica -> isValidPort(replica.getPort()))
                 .map(replica -> List.of(replica.getHost(), Integer.toString(replica.getPort())))
                 .toList();
-        byDirective.compute("known-replica", (directive, _) -> linesOrPrevious(directive, name, replicas));
-        byDirective.compute("known-sentinel", (directive, _) -> linesOrPrevious(directive, name, sentinels));
-        if (tryReserveMasterLineChars(name, byDirective)) {
-            byDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL_KEYWORD, directive, name), lines));
+        linesByDirective.compute(
+                "known-replica", (directive, _) -> linesOrPendingIfEmpty(directive, name, replicaLines));
+        linesByDirective.compute(
+                "known-sentinel", (directive, _) -> linesOrPendingIfEmpty(directive, name, otherSentinelLines));
+        if (tryReserveMasterLineChars(name, linesByDirective)) {
+            linesByDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL_KEYWORD, directive, name), lines));
             checksumsByMaster.put(name, checksums);
         }
     }
 
     /// Keeps the present lines until the group has found something, because they are hints for finding it.
-    private @Nullable List<List<String>> linesOrPrevious(String directive, String master, List<List<String>> lines) {
-        return lines.isEmpty() ? pendingLinesByKey.get(Key.of(SENTINEL_KEYWORD, directive, master)) : lines;
+    private @Nullable List<List<String>> linesOrPendingIfEmpty(
+            String directive, String masterName, List<List<String>> lines) {
+        return lines.isEmpty() ? pendingLinesByKey.get(Key.of(SENTINEL_KEYWORD, directive, masterName)) : lines;
     }
 
     /// Returns false if the lines of a master do not fit.
-    private boolean tryReserveMasterLineChars(String master, Map<String, List<List<String>>> byDirective) {
-        var needed = new HashMap<Key, Long>();
-        long total = masterLineChars;
-        for (var directive : byDirective.entrySet()) {
-            var key = Key.of(SENTINEL_KEYWORD, directive.getKey(), master);
-            long chars = lineChars(key, directive.getValue());
-            needed.put(key, chars);
-            total += chars - charsByKey.getOrDefault(key, 0L);
+    private boolean tryReserveMasterLineChars(String masterName, Map<String, List<List<String>>> linesByDirective) {
+        var neededCharsByKey = new HashMap<Key, Long>();
+        long totalChars = masterLineChars;
+        for (var directive : linesByDirective.entrySet()) {
+            var key = Key.of(SENTINEL_KEYWORD, directive.getKey(), masterName);
+            long chars = estimateLineChars(key, directive.getValue());
+            neededCharsByKey.put(key, chars);
+            totalChars += chars - masterLineCharsByKey.getOrDefault(key, 0L);
         }
-        if (total > MASTER_LINE_CHARS_MAX) {
+        if (totalChars > MASTER_LINE_CHARS_MAX) {
             return false;
         }
-        masterLineChars = total;
-        charsByKey.putAll(needed);
+        masterLineChars = totalChars;
+        masterLineCharsByKey.putAll(neededCharsByKey);
         return true;
     }
 
     /// The length of a key's lines. A key without lines counts as one, because it is noted, too.
-    private static long lineChars(Key key, List<List<String>> lines) {
+    private static long estimateLineChars(Key key, List<List<String>> lines) {
         long valueChars = lines.stream()
                 .flatMap(List::stream)
-                .mapToLong(SentinelRewrite::writtenLength)
+                .mapToLong(SentinelRewrite::escapedLengthMax)
                 .sum();
-        return (32 + writtenLength(key.userOrMasterName())) * Math.max(1, lines.size()) + valueChars;
+        return (32 + escapedLengthMax(key.userOrMasterName())) * Math.max(1, lines.size()) + valueChars;
     }
 
-    private static long writtenLength(String word) {
+    private static long escapedLengthMax(String word) {
         return word.length()
                 + 3
                         * word.chars()
@@ -343,26 +351,26 @@ public final class SentinelRewrite {
         if (path == null) {
             return;
         }
-        long call = startedWriteCalls.incrementAndGet();
+        long writeRequestNumber = writeRequestCount.incrementAndGet();
         synchronized (writeLock) {
-            if (call > writeCallsCoveredByLastRewrite) {
-                long calls = startedWriteCalls.get();
+            if (writeRequestNumber > writeRequestsFulfilled) {
+                long requestsBeforeRewrite = writeRequestCount.get();
                 rewriteIfChanged(path);
-                writeCallsCoveredByLastRewrite = calls;
+                writeRequestsFulfilled = requestsBeforeRewrite;
             }
         }
     }
 
     private void rewriteIfChanged(Path file) throws IOException {
-        var before = readRegularFile(file);
-        var after = rewrittenLines(before);
-        if (after.equals(before)) {
+        var oldLines = readRegularFile(file);
+        var newLines = rewrittenLines(oldLines);
+        if (newLines.equals(oldLines)) {
             return;
         }
         if (!Files.isWritable(file)) {
             throw new AccessDeniedException(file.toString());
         }
-        ConfigRewrite.replaceFile(file, after);
+        ConfigRewrite.replaceFile(file, newLines);
     }
 
     /// Refuses what is not a regular file, because a pipe such as `/dev/stdin` cannot be read twice.
@@ -373,42 +381,43 @@ public final class SentinelRewrite {
         return ConfigRewrite.readLines(file);
     }
 
-    private synchronized List<String> rewrittenLines(List<String> before) {
+    private synchronized List<String> rewrittenLines(List<String> oldLines) {
         keysInFile.clear();
         pendingLinesByKey.forEach((key, lines) -> {
             if (!lines.isEmpty()) {
                 keysInFile.add(key);
             }
         });
-        var missing = new LinkedHashMap<>(pendingLinesByKey);
-        var after = new ArrayList<String>();
-        for (var line : before) {
+        var unwrittenLinesByKey = new LinkedHashMap<>(pendingLinesByKey);
+        var newLines = new ArrayList<String>();
+        for (var line : oldLines) {
             var words = line.strip().startsWith("#") ? null : ConfigWords.split(line);
             if (words == null || words.isEmpty()) {
                 if (checksumsByMaster.isEmpty() || !line.startsWith(CHECKSUM_LINE_PREFIX)) {
-                    after.add(line);
+                    newLines.add(line);
                 }
                 continue;
             }
             var key = keyOf(words);
             keysInFile.add(key);
-            var values = missing.remove(key);
+            var values = unwrittenLinesByKey.remove(key);
             if (values != null) {
-                boolean isSame = values.equals(List.of(words.subList(key.words().size(), words.size())));
-                after.addAll(isSame ? List.of(line) : formatLines(key, values));
+                boolean isLineUnchanged =
+                        values.equals(List.of(words.subList(key.words().size(), words.size())));
+                newLines.addAll(isLineUnchanged ? List.of(line) : formatLines(key, values));
             } else if (!pendingLinesByKey.containsKey(key)
                     && !(removedMasters.contains(key.userOrMasterName())
                             && isAboutMaster(key, key.userOrMasterName()))) {
-                after.add(line);
+                newLines.add(line);
             }
         }
-        missing.forEach((key, values) -> after.addAll(formatLines(key, values)));
+        unwrittenLinesByKey.forEach((key, values) -> newLines.addAll(formatLines(key, values)));
         if (!checksumsByMaster.isEmpty()) {
             var checksums = new TreeSet<String>();
             checksumsByMaster.values().forEach(checksums::addAll);
-            after.add(CHECKSUM_LINE_PREFIX + String.join(" ", checksums));
+            newLines.add(CHECKSUM_LINE_PREFIX + String.join(" ", checksums));
         }
-        return after;
+        return newLines;
     }
 
     private static List<String> formatLines(Key key, List<List<String>> values) {
@@ -434,10 +443,10 @@ public final class SentinelRewrite {
                 : Key.of(name, directive, words.get(2));
     }
 
-    private static boolean isAboutMaster(Key key, String master) {
+    private static boolean isAboutMaster(Key key, String masterName) {
         var words = key.words();
         return words.size() == 3
-                && key.userOrMasterName().equals(master)
+                && key.userOrMasterName().equals(masterName)
                 && Script.of(words.get(1)).isEmpty()
                 && !words.get(1).equals("rename-command");
     }

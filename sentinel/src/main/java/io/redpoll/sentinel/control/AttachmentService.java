@@ -64,7 +64,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         } else if (!group.tryAcquireGroupChangePermit()) {
             reply.setRefusal(ControlGroup.TOO_MANY_CHANGES_ERROR);
         } else {
-            reply.setSelf(toWire(handler.apply(request)));
+            reply.setSelf(toGroupPeer(handler.apply(request)));
         }
         replies.onNext(reply.build());
         replies.onCompleted();
@@ -88,30 +88,33 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     }
 
     private boolean isReportedRemoved(ReleaseRequest request) {
-        var self = group.selfAsPeer();
-        boolean isAnswered = false;
-        for (var other : request.getGroupList()) {
+        var ownPeer = group.selfAsPeer();
+        boolean hasAnyMemberAnswered = false;
+        for (var groupPeer : request.getGroupList()) {
             if (Context.current().isCancelled()) {
                 return false;
             }
-            var member = Peer.of(other).address();
+            var memberAddress = Peer.of(groupPeer).address();
             try {
                 var peers = channels.askForGroup(
-                                member.host(), member.port(), GroupRequest.getDefaultInstance(), REPLY_TIMEOUT_MS)
+                                memberAddress.host(),
+                                memberAddress.port(),
+                                GroupRequest.getDefaultInstance(),
+                                REPLY_TIMEOUT_MS)
                         .getPeersList();
-                isAnswered |= !peers.isEmpty();
-                if (peers.stream().anyMatch(peer -> peer.getId().equals(self.id()))) {
+                hasAnyMemberAnswered |= !peers.isEmpty();
+                if (peers.stream().anyMatch(peer -> peer.getId().equals(ownPeer.id()))) {
                     return false;
                 }
             } catch (StatusRuntimeException unanswered) {
                 // The answer of one member is enough.
             }
         }
-        return isAnswered;
+        return hasAnyMemberAnswered;
     }
 
-    private static GroupPeer toWire(HostAndPort member) {
-        return new Peer("", member).toGroupPeer();
+    private static GroupPeer toGroupPeer(HostAndPort memberAddress) {
+        return new Peer("", memberAddress).toGroupPeer();
     }
 
     @Override
@@ -123,19 +126,19 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
 
     @Override
     public void keep(KeepRequest request, StreamObserver<KeepReply> replies) {
-        var kept = request.getMembersList().stream()
+        var membersToKeep = request.getMembersList().stream()
                 .map(peer -> Peer.of(peer).address())
                 .toList();
         var reply = KeepReply.newBuilder();
         try {
-            group.keepOnlyMembers(kept);
-            for (var former : group.state().sentinels()) {
-                if (!kept.contains(new HostAndPort(former.getHost(), former.getPort()))) {
-                    group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(former.getId()));
+            group.keepOnlyMembers(membersToKeep);
+            for (var sentinel : group.state().sentinels()) {
+                if (!membersToKeep.contains(new HostAndPort(sentinel.getHost(), sentinel.getPort()))) {
+                    group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(sentinel.getId()));
                 }
             }
-        } catch (IOException noAgreement) {
-            reply.setRefusal(String.valueOf(noAgreement.getMessage()));
+        } catch (IOException consensusFailure) {
+            reply.setRefusal(String.valueOf(consensusFailure.getMessage()));
         }
         replies.onNext(reply.build());
         replies.onCompleted();

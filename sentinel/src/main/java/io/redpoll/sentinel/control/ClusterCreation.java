@@ -30,7 +30,7 @@ public final class ClusterCreation implements Runnable {
     private final ControlService controlService;
     private final RpcChannels channels;
     private final Events events;
-    private String lastLoggedReason = "";
+    private String lastLoggedWaitReason = "";
     private long lastLoggedAtNs;
 
     public ClusterCreation(
@@ -56,60 +56,61 @@ public final class ClusterCreation implements Runnable {
                 }
                 Thread.sleep(RETRY_DELAY_MS);
             }
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             // The process is shutting down.
         }
     }
 
     private void tryCreateCluster() {
-        var nodes = collectNewNodes();
-        var shards = new NewShards(clusterSize, nodes);
-        if (!shards.describeMissingNodes().isEmpty()) {
-            logWaitReason("waiting for nodes, " + nodes.size() + " are connected: " + shards.describeMissingNodes());
+        var newNodes = collectNewNodes();
+        var shardPlan = new NewShards(clusterSize, newNodes);
+        if (!shardPlan.describeMissingNodes().isEmpty()) {
+            logWaitReason(
+                    "waiting for nodes, " + newNodes.size() + " are connected: " + shardPlan.describeMissingNodes());
             return;
         }
         try {
             var reply = controlService.propose(
-                    Proposal.newBuilder().setCreate(shards.toCreateRequest()).build());
+                    Proposal.newBuilder().setCreate(shardPlan.toCreateRequest()).build());
             if (reply.getAccepted()) {
-                events.logNotice(
-                        "Created a cluster of " + clusterSize.shardCount() + " shards with " + nodes.size() + " nodes");
+                events.logNotice("Created a cluster of " + clusterSize.shardCount() + " shards with " + newNodes.size()
+                        + " nodes");
             } else {
                 logWaitReason(reply.getReason());
             }
-        } catch (IOException noAgreement) {
-            logWaitReason(String.valueOf(noAgreement.getMessage()));
+        } catch (IOException consensusFailure) {
+            logWaitReason(String.valueOf(consensusFailure.getMessage()));
         }
     }
 
     /// Collects the new nodes from all sentinels, because each node is connected to only one sentinel.
     private List<NodeEntry> collectNewNodes() {
-        var byId = new HashMap<String, NodeEntry>();
-        controlService.newNodes().forEach(node -> byId.put(node.getId(), node));
+        var nodesById = new HashMap<String, NodeEntry>();
+        controlService.nodesOutsideMap().forEach(node -> nodesById.put(node.getId(), node));
         for (var member : group.memberAddresses()) {
             if (!member.equals(group.selfAddress())) {
                 try {
                     channels
-                            .peerStub(member.host(), member.port(), REPLY_TIMEOUT_MS)
+                            .sentinelPeerStub(member.host(), member.port(), REPLY_TIMEOUT_MS)
                             .newNodes(NewNodesRequest.getDefaultInstance())
                             .getNodesList()
                             .stream()
                             .filter(UnknownNodes::isWithinSizeLimit)
-                            .limit(Math.max(0, 2 * StateLimits.PROCESS_WIDE.nodesMax() - byId.size()))
-                            .forEach(node -> byId.put(node.getId(), node));
+                            .limit(Math.max(0, 2 * StateLimits.PROCESS_WIDE.nodesMax() - nodesById.size()))
+                            .forEach(node -> nodesById.put(node.getId(), node));
                 } catch (StatusRuntimeException unanswered) {
                     // The nodes of a sentinel that does not answer will connect to another sentinel.
                 }
             }
         }
-        return new ArrayList<>(byId.values());
+        return new ArrayList<>(nodesById.values());
     }
 
     /// Logs the reason: at once if it is new, otherwise every ten seconds.
     private void logWaitReason(String reason) {
         long nowNs = System.nanoTime();
-        if (!reason.equals(lastLoggedReason) || nowNs - lastLoggedAtNs >= LOG_INTERVAL_NS) {
-            lastLoggedReason = reason;
+        if (!reason.equals(lastLoggedWaitReason) || nowNs - lastLoggedAtNs >= LOG_INTERVAL_NS) {
+            lastLoggedWaitReason = reason;
             lastLoggedAtNs = nowNs;
             events.logNotice("Cannot create the cluster yet: " + reason);
         }

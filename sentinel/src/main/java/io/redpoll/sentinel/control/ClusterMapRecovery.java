@@ -38,7 +38,7 @@ final class ClusterMapRecovery {
     private final Events events;
 
     /// The nodes that have sent their map, by connection. The maps are too large to keep.
-    private final Map<Object, NodeEntry> nodesOfferingMap = new ConcurrentHashMap<>();
+    private final Map<Object, NodeEntry> offeringNodesByConnection = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isRunning = new AtomicBoolean();
     private volatile String lastWarning = "";
@@ -57,18 +57,18 @@ final class ClusterMapRecovery {
             warnIfNewReason("the heap of this sentinel is too small for so many nodes");
             return;
         }
-        nodesOfferingMap.put(connection, node);
+        offeringNodesByConnection.put(connection, node);
         startIfNeeded();
     }
 
     private void startIfNeeded() {
-        if (isRecoveryNeeded() && !nodesOfferingMap.isEmpty() && isRunning.compareAndSet(false, true)) {
+        if (isRecoveryNeeded() && !offeringNodesByConnection.isEmpty() && isRunning.compareAndSet(false, true)) {
             Thread.ofVirtual().name("adoption").start(this::recoverUntilDone);
         }
     }
 
     void onDisconnect(Object connection) {
-        nodesOfferingMap.remove(connection);
+        offeringNodesByConnection.remove(connection);
     }
 
     private boolean isRecoveryNeeded() {
@@ -77,7 +77,7 @@ final class ClusterMapRecovery {
 
     private void recoverUntilDone() {
         try {
-            for (var node : nodesOfferingMap.values()) {
+            for (var node : offeringNodesByConnection.values()) {
                 if (!isRecoveryNeeded() || group.isClosed()) {
                     return;
                 }
@@ -88,7 +88,7 @@ final class ClusterMapRecovery {
                 }
                 Thread.sleep(RETRY_DELAY_MS);
             }
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             return; // the process is shutting down
         } finally {
             isRunning.set(false);
@@ -97,33 +97,33 @@ final class ClusterMapRecovery {
     }
 
     private void tryAdoptNewestMap(ClusterMap offeredMap) {
-        var maps = new Tally();
-        try (var threads = Executors.newFixedThreadPool(
+        var mapTally = new Tally();
+        try (var executor = Executors.newFixedThreadPool(
                 PARALLEL_REQUESTS_MAX, Thread.ofVirtual().factory())) {
             offeredMap
                     .getNodesList()
-                    .forEach(node -> threads.execute(() -> fetchMap(node).ifPresent(maps::add)));
+                    .forEach(node -> executor.execute(() -> fetchMap(node).ifPresent(mapTally::add)));
         }
-        var newest = maps.newestOr(offeredMap);
-        int agreeing = maps.countEqualTo(newest);
-        if (agreeing <= newest.getNodesCount() / 2) {
-            warnIfNewReason(
-                    "only " + agreeing + " of " + newest.getNodesCount() + " nodes have the newest one, version "
-                            + newest.getVersion() + "; use cluster-cli adopt to accept it nevertheless");
+        var newestMap = mapTally.newestOr(offeredMap);
+        int agreeingNodeCount = mapTally.countEqualTo(newestMap);
+        if (agreeingNodeCount <= newestMap.getNodesCount() / 2) {
+            warnIfNewReason("only " + agreeingNodeCount + " of " + newestMap.getNodesCount()
+                    + " nodes have the newest one, version " + newestMap.getVersion()
+                    + "; use cluster-cli adopt to accept it nevertheless");
             return;
         }
         try {
             var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder()
                     .setProposal(
-                            Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(newest))));
+                            Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(newestMap))));
             if (outcome.getAccepted()) {
-                events.logNotice("the sentinels had no cluster map; adopted version " + newest.getVersion() + " from "
-                        + agreeing + " of " + newest.getNodesCount() + " nodes");
+                events.logNotice("the sentinels had no cluster map; adopted version " + newestMap.getVersion()
+                        + " from " + agreeingNodeCount + " of " + newestMap.getNodesCount() + " nodes");
             } else if (isRecoveryNeeded()) {
                 warnIfNewReason(outcome.getReason());
             }
-        } catch (IOException noAgreement) {
-            warnIfNewReason(String.valueOf(noAgreement.getMessage()));
+        } catch (IOException consensusFailure) {
+            warnIfNewReason(String.valueOf(consensusFailure.getMessage()));
         }
     }
 
@@ -136,29 +136,29 @@ final class ClusterMapRecovery {
 
     /// The map without fields that change when processes start and stop.
     private static ClusterMap withoutVolatileFields(ClusterMap map) {
-        var stable = map.toBuilder().clearVersion().clearSentinels();
-        stable.getNodesBuilderList().forEach(NodeEntry.Builder::clearFailing);
-        return stable.build();
+        var stableMap = map.toBuilder().clearVersion().clearSentinels();
+        stableMap.getNodesBuilderList().forEach(NodeEntry.Builder::clearFailing);
+        return stableMap.build();
     }
 
     /// Counts equal maps. Keeps only the newest one, because each node may send another large map.
     private static final class Tally {
-        private final List<Integer> checksums = new ArrayList<>();
+        private final List<Integer> mapChecksums = new ArrayList<>();
         private @Nullable ClusterMap newestMap;
 
         synchronized void add(ClusterMap map) {
-            checksums.add(MapChanges.checksum(withoutVolatileFields(map)));
+            mapChecksums.add(MapChanges.checksum(withoutVolatileFields(map)));
             if (newestMap == null || map.getVersion() > newestMap.getVersion()) {
                 newestMap = map;
             }
         }
 
-        synchronized ClusterMap newestOr(ClusterMap other) {
-            return newestMap == null ? other : newestMap;
+        synchronized ClusterMap newestOr(ClusterMap fallbackMap) {
+            return newestMap == null ? fallbackMap : newestMap;
         }
 
         synchronized int countEqualTo(ClusterMap map) {
-            return Collections.frequency(checksums, MapChanges.checksum(withoutVolatileFields(map)));
+            return Collections.frequency(mapChecksums, MapChanges.checksum(withoutVolatileFields(map)));
         }
     }
 

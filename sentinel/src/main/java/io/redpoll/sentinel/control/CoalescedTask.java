@@ -10,7 +10,7 @@ public final class CoalescedTask {
     private final ThreadPoolExecutor executor;
     private final Runnable task;
 
-    public CoalescedTask(String name, Runnable task) {
+    public CoalescedTask(String threadName, Runnable task) {
         this.task = task;
         this.executor = new ThreadPoolExecutor(
                 0,
@@ -18,7 +18,7 @@ public final class CoalescedTask {
                 1,
                 TimeUnit.SECONDS,
                 new ArrayBlockingQueue<>(1),
-                Thread.ofVirtual().name(name).factory(),
+                Thread.ofVirtual().name(threadName).factory(),
                 new ThreadPoolExecutor.DiscardPolicy());
     }
 

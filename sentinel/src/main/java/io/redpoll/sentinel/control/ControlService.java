@@ -40,7 +40,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private static final int HAND_OVER_TIMEOUT_MS = 15_000;
 
     /// The part of the caller's deadline that is reserved for the reply.
-    private static final int REPLY_MARGIN_MS = 200;
+    private static final int CALLER_DEADLINE_MARGIN_MS = 200;
 
     private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -48,8 +48,8 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private static final long RESIGN_WAIT_MS_MAX = 3_000;
 
     private final ControlGroup group;
-    private final ShardSupervisors supervisors;
-    private final MapWatchers watchers;
+    private final ShardSupervisors shardSupervisors;
+    private final MapWatchers mapWatchers;
     private final RpcChannels channels;
     private final Events events;
     private final NewNodeCheck newNodeCheck;
@@ -61,20 +61,20 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private final Map<String, NodeEntry> pendingAddressUpdates = new ConcurrentHashMap<>();
 
     /// Hand-overs of shards hold the read lock, and [#resignLeadership()] holds the write lock.
-    private final ReentrantReadWriteLock leadershipLock = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock resignationLock = new ReentrantReadWriteLock();
 
     /// @param adviceSupplier says which slots should move, and what prevents a failover
     public ControlService(
             ControlGroup group,
-            ShardSupervisors supervisors,
-            MapWatchers watchers,
+            ShardSupervisors shardSupervisors,
+            MapWatchers mapWatchers,
             RpcChannels channels,
             Events events,
             Supplier<AdviceReply> adviceSupplier) {
         this.adviceSupplier = adviceSupplier;
         this.group = group;
-        this.supervisors = supervisors;
-        this.watchers = watchers;
+        this.shardSupervisors = shardSupervisors;
+        this.mapWatchers = mapWatchers;
         this.channels = channels;
         this.events = events;
         this.newNodeCheck = new NewNodeCheck(channels);
@@ -91,7 +91,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public StreamObserver<Announcement> watch(StreamObserver<MapUpdate> updates) {
         var call = (ServerCallStreamObserver<MapUpdate>) updates;
-        var watcher = watchers.newWatcher(call);
+        var watcher = mapWatchers.newWatcher(call);
         // Exactly one of the handlers runs, after the last announcement, whichever side ends the call.
         call.setOnCancelHandler(() -> removeWatcher(watcher));
         call.setOnCloseHandler(() -> removeWatcher(watcher));
@@ -111,7 +111,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             }
 
             @Override
-            public void onError(Throwable gone) {}
+            public void onError(Throwable failure) {}
 
             @Override
             public void onCompleted() {
@@ -132,60 +132,61 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         unknownNodes.connectedNodes().forEach(this::scheduleAddressUpdate);
     }
 
-    private void scheduleAddressUpdate(NodeEntry announced) {
-        if (hasChangedAddress(announced) && pendingAddressUpdates.put(announced.getId(), announced) == null) {
-            Thread.ofVirtual().start(() -> drainAddressUpdates(announced.getId()));
+    private void scheduleAddressUpdate(NodeEntry announcedNode) {
+        if (hasChangedAddress(announcedNode)
+                && pendingAddressUpdates.put(announcedNode.getId(), announcedNode) == null) {
+            Thread.ofVirtual().start(() -> drainAddressUpdates(announcedNode.getId()));
         }
     }
 
-    private void drainAddressUpdates(String id) {
-        NodeEntry last;
+    private void drainAddressUpdates(String nodeId) {
+        NodeEntry latestAnnouncement;
         do {
-            last = Objects.requireNonNull(pendingAddressUpdates.get(id));
+            latestAnnouncement = Objects.requireNonNull(pendingAddressUpdates.get(nodeId));
             try {
-                updateAddress(last);
+                updateAddress(latestAnnouncement);
             } catch (RuntimeException failure) {
-                events.logNotice("Cannot update the address of node " + id + ": " + failure);
+                events.logNotice("Cannot update the address of node " + nodeId + ": " + failure);
             }
-        } while (!pendingAddressUpdates.remove(id, last));
+        } while (!pendingAddressUpdates.remove(nodeId, latestAnnouncement));
     }
 
     /// Updates the map if a known node announces another address. Nodes are identified by their ids. Tries again while
     /// the group has no majority: if all addresses have changed, the sentinels must first find each other.
-    private void updateAddress(NodeEntry announced) {
-        boolean isFirst = true;
+    private void updateAddress(NodeEntry announcedNode) {
+        boolean isFirstAttempt = true;
         while (!group.isClosed()
-                && hasChangedAddress(announced)
-                && (isFirst || unknownNodes.connectedNodes().contains(announced))) {
+                && hasChangedAddress(announcedNode)
+                && (isFirstAttempt || unknownNodes.connectedNodes().contains(announcedNode))) {
             try {
                 var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder()
                         .setLocate(Locate.newBuilder()
-                                .setNode(announced.toBuilder().setFailing(false))));
-                var result = outcome.getAccepted()
-                        ? " is now at " + announced.getHost() + ":" + announced.getPort()
+                                .setNode(announcedNode.toBuilder().setFailing(false))));
+                var outcomeText = outcome.getAccepted()
+                        ? " is now at " + announcedNode.getHost() + ":" + announcedNode.getPort()
                         : " keeps its former address: " + outcome.getReason();
-                events.logNotice("node " + announced.getId() + result);
+                events.logNotice("node " + announcedNode.getId() + outcomeText);
                 return;
-            } catch (IOException noAgreement) {
-                if (isFirst) {
-                    events.logNotice("node " + announced.getId()
-                            + " has moved. Waiting for a majority of the sentinels: " + noAgreement.getMessage());
+            } catch (IOException consensusFailure) {
+                if (isFirstAttempt) {
+                    events.logNotice("node " + announcedNode.getId()
+                            + " has moved. Waiting for a majority of the sentinels: " + consensusFailure.getMessage());
                 }
-                isFirst = false;
+                isFirstAttempt = false;
                 LockSupport.parkNanos(RETRY_DELAY_NS);
             }
         }
     }
 
-    private boolean hasChangedAddress(NodeEntry announced) {
+    private boolean hasChangedAddress(NodeEntry announcedNode) {
         return group.state()
-                .node(announced.getId())
-                .filter(node -> !node.toBuilder().setFailing(false).build().equals(announced))
+                .node(announcedNode.getId())
+                .filter(node -> !node.toBuilder().setFailing(false).build().equals(announcedNode))
                 .isPresent();
     }
 
     /// Nodes that are connected to this sentinel and are not in the cluster map.
-    public List<NodeEntry> newNodes() {
+    public List<NodeEntry> nodesOutsideMap() {
         return unknownNodes.nodesOutsideMap();
     }
 
@@ -206,9 +207,10 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         try {
             replies.onNext(propose(proposal));
             replies.onCompleted();
-        } catch (IOException noAgreement) {
-            replies.onError(
-                    Status.UNAVAILABLE.withDescription(noAgreement.getMessage()).asRuntimeException());
+        } catch (IOException consensusFailure) {
+            replies.onError(Status.UNAVAILABLE
+                    .withDescription(consensusFailure.getMessage())
+                    .asRuntimeException());
         }
     }
 
@@ -219,15 +221,16 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             return proposalReply(refusal);
         }
         var outcome = group.commit(ControlEntry.newBuilder().setProposal(proposal));
-        var node = proposal.hasForget()
+        var leavingNodeId = proposal.hasForget()
                 ? proposal.getForget().getNodeId()
                 : proposal.getReplicate().getNodeId();
-        var leftShard = outcome.getMap().getShardsList().stream()
+        var shardBeingLeft = outcome.getMap().getShardsList().stream()
                 .filter(shard -> shard.getLeavingList().stream()
-                        .anyMatch(mark -> mark.getNodeId().equals(node)))
+                        .anyMatch(mark -> mark.getNodeId().equals(leavingNodeId)))
                 .findFirst();
-        if (outcome.getAccepted() && leftShard.isPresent()) {
-            return proposalReply(supervisors.voterAgreements().awaitVoterRemoval(leftShard.get(), List.of(node)));
+        if (outcome.getAccepted() && shardBeingLeft.isPresent()) {
+            return proposalReply(
+                    shardSupervisors.voterAgreements().awaitVoterRemoval(shardBeingLeft.get(), List.of(leavingNodeId)));
         }
         return ProposalReply.newBuilder()
                 .setAccepted(outcome.getAccepted())
@@ -262,14 +265,14 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         if (request.getForwarded()) {
             return handOverLocally(request);
         }
-        var task = supervisors.withResolvedGoal(request);
+        var handOverRequest = shardSupervisors.withResolvedGoal(request);
         var callerDeadline = Context.current().getDeadline();
         var deadline = Deadline.after(HAND_OVER_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         deadline = callerDeadline == null
                 ? deadline
-                : deadline.minimum(callerDeadline.offset(-REPLY_MARGIN_MS, TimeUnit.MILLISECONDS));
+                : deadline.minimum(callerDeadline.offset(-CALLER_DEADLINE_MARGIN_MS, TimeUnit.MILLISECONDS));
         while (true) {
-            var reply = handOverByLeader(task, deadline);
+            var reply = handOverByLeader(handOverRequest, deadline);
             if (!reply.getNotLeading()
                     || deadline.isExpired()
                     || group.isClosed()
@@ -280,15 +283,15 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         }
     }
 
-    private HandOverReply handOverByLeader(HandOverRequest task, Deadline deadline) {
+    private HandOverReply handOverByLeader(HandOverRequest handOverRequest, Deadline deadline) {
         var leader = group.leaderAddress();
         if (group.isLeader() || leader.isEmpty() || leader.get().equals(group.selfAddress())) {
-            return handOverLocally(task);
+            return handOverLocally(handOverRequest);
         }
-        int leftMs = (int) Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS));
+        int remainingMs = (int) Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS));
         try {
-            return channels.controlStub(leader.get().host(), leader.get().port(), leftMs)
-                    .handOver(task.toBuilder().setForwarded(true).build());
+            return channels.controlStub(leader.get().host(), leader.get().port(), remainingMs)
+                    .handOver(handOverRequest.toBuilder().setForwarded(true).build());
         } catch (StatusRuntimeException unanswered) {
             if (unanswered.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                 throw unanswered;
@@ -303,11 +306,11 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     /// Runs outside of the caller's context. Otherwise a caller that stops would cancel the election half-way.
     private HandOverReply handOverLocally(HandOverRequest request) {
         var callerContext = Context.ROOT.attach();
-        leadershipLock.readLock().lock();
+        resignationLock.readLock().lock();
         try {
-            return supervisors.handOver(request);
+            return shardSupervisors.handOver(request);
         } finally {
-            leadershipLock.readLock().unlock();
+            resignationLock.readLock().unlock();
             Context.ROOT.detach(callerContext);
         }
     }
@@ -320,18 +323,18 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             return;
         }
         try {
-            boolean isLocked = leadershipLock.writeLock().tryLock(RESIGN_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
+            boolean isLocked = resignationLock.writeLock().tryLock(RESIGN_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
             try {
                 group.handOverLeadership()
                         .ifPresent(leader -> events.logNotice("Handed the Raft leadership over to " + leader));
             } finally {
                 if (isLocked) {
-                    leadershipLock.writeLock().unlock();
+                    resignationLock.writeLock().unlock();
                 }
             }
         } catch (IOException closing) {
             // The others elect a leader by themselves.
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }

@@ -45,41 +45,41 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     private static final int CACHED_UPDATES_MAX = 8;
 
     private final String sentinelId;
-    private final BooleanSupplier hasLeader;
+    private final BooleanSupplier hasRaftLeaderCheck;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
 
     /// Versions usually share most of their data, but need not. If the heap runs short, a node gets the whole map.
     private final Deque<SoftReference<Version>> recentVersions = new ConcurrentLinkedDeque<>();
 
     /// Released by each change of the map.
-    private final Semaphore changeSignal = new Semaphore(0);
+    private final Semaphore mapChangeSignal = new Semaphore(0);
 
     private final Thread senderThread =
             Thread.ofPlatform().name("map updates").daemon().unstarted(this::runSendLoop);
-    private final AtomicBoolean isStarted = new AtomicBoolean();
+    private final AtomicBoolean isSenderStarted = new AtomicBoolean();
     private volatile Version newestVersion = new Version(0, ClusterMap.getDefaultInstance());
     private volatile boolean hasLeftGroup;
     private volatile boolean isClosed;
 
     /// @param sentinelId the id of this sentinel
-    /// @param hasLeader whether this sentinel knows a leader of its group
-    public MapWatchers(String sentinelId, BooleanSupplier hasLeader) {
+    /// @param hasRaftLeaderCheck whether this sentinel knows a leader of its group
+    public MapWatchers(String sentinelId, BooleanSupplier hasRaftLeaderCheck) {
         this.sentinelId = sentinelId;
-        this.hasLeader = hasLeader;
+        this.hasRaftLeaderCheck = hasRaftLeaderCheck;
     }
 
     @Override
     public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
-        var former = newestVersion;
-        if (!former.map.equals(after.map())) {
-            var next = new Version(former.serialNumber + 1, after.map());
-            newestVersion = next;
-            former.updatesByFormerSerial.clear();
-            recentVersions.addFirst(new SoftReference<>(next));
-            if (next.serialNumber > RECENT_VERSIONS_MAX) {
+        var previousVersion = newestVersion;
+        if (!previousVersion.map.equals(after.map())) {
+            var newVersion = new Version(previousVersion.serialNumber + 1, after.map());
+            newestVersion = newVersion;
+            previousVersion.updatesByFormerSerial.clear();
+            recentVersions.addFirst(new SoftReference<>(newVersion));
+            if (newVersion.serialNumber > RECENT_VERSIONS_MAX) {
                 recentVersions.removeLast();
             }
-            changeSignal.release();
+            mapChangeSignal.release();
         }
     }
 
@@ -92,15 +92,15 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 for (; pauseNs > HEARTBEAT_INTERVAL_NS; pauseNs -= HEARTBEAT_INTERVAL_NS) {
                     TimeUnit.NANOSECONDS.sleep(sentAtNs + HEARTBEAT_INTERVAL_NS - System.nanoTime());
                     sentAtNs = System.nanoTime();
-                    boolean hasRaftLeader = hasLeader.getAsBoolean();
+                    boolean hasRaftLeader = hasRaftLeaderCheck.getAsBoolean();
                     watchers.forEach(watcher -> watcher.sendHeartbeat(hasRaftLeader));
                 }
                 TimeUnit.NANOSECONDS.sleep(sentAtNs + pauseNs - System.nanoTime());
-                boolean hasChanged = changeSignal.tryAcquire(
+                boolean hasChanged = mapChangeSignal.tryAcquire(
                         sentAtNs + HEARTBEAT_INTERVAL_NS - System.nanoTime(), TimeUnit.NANOSECONDS);
-                changeSignal.drainPermits();
+                mapChangeSignal.drainPermits();
                 sentAtNs = System.nanoTime();
-                boolean hasRaftLeader = hasLeader.getAsBoolean();
+                boolean hasRaftLeader = hasRaftLeaderCheck.getAsBoolean();
                 watchers.forEach(watcher -> watcher.sendUpdate(hasRaftLeader));
                 pauseNs = hasChanged ? pauseFactor * SEND_PAUSE_NS_PER_NODE * watchers.size() : 0;
                 pauseFactor = hasChanged ? Math.min(SEND_PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
@@ -140,41 +140,41 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         /// The updates that lead to this version, by the serial number of a former one. Most nodes need the same one.
         final Map<Long, MapUpdate> updatesByFormerSerial = new ConcurrentHashMap<>();
 
-        private volatile @Nullable Integer checksum;
+        private volatile @Nullable Integer cachedMapChecksum;
 
         Version(long serialNumber, ClusterMap map) {
             this.serialNumber = serialNumber;
             this.map = map;
         }
 
-        boolean isKnownTo(Announcement node) {
-            if (map.getVersion() != node.getMapVersion()) {
+        boolean matchesAnnouncedMap(Announcement announcement) {
+            if (map.getVersion() != announcement.getMapVersion()) {
                 return false;
             }
-            var own = checksum;
-            if (own == null) {
-                own = MapChanges.checksum(map);
-                checksum = own;
+            var mapChecksum = cachedMapChecksum;
+            if (mapChecksum == null) {
+                mapChecksum = MapChanges.checksum(map);
+                cachedMapChecksum = mapChecksum;
             }
-            return own == node.getMapChecksum();
+            return mapChecksum == announcement.getMapChecksum();
         }
 
-        MapUpdate updateFrom(@Nullable Version former) {
-            if (former != null && former.serialNumber == serialNumber) {
+        MapUpdate buildUpdateSince(@Nullable Version previousVersion) {
+            if (previousVersion != null && previousVersion.serialNumber == serialNumber) {
                 return MapUpdate.getDefaultInstance();
             }
-            if (former == null || former.map.getNodesCount() == 0) {
+            if (previousVersion == null || previousVersion.map.getNodesCount() == 0) {
                 return MapUpdate.newBuilder().setMap(map).build();
             }
             if (updatesByFormerSerial.size() > CACHED_UPDATES_MAX) {
                 updatesByFormerSerial.clear();
             }
             return updatesByFormerSerial.computeIfAbsent(
-                    former.serialNumber,
-                    _ -> MapChanges.computeDiff(former.map, map)
+                    previousVersion.serialNumber,
+                    _ -> MapChanges.computeDiff(previousVersion.map, map)
                             .map(change ->
                                     MapUpdate.newBuilder().setChange(change).build())
-                            .orElseGet(() -> updateFrom(null)));
+                            .orElseGet(() -> buildUpdateSince(null)));
         }
     }
 
@@ -184,7 +184,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         /// The map that the node has; empty if it is not known. Each node that stops reading may have another one.
         @GuardedBy("this")
-        private SoftReference<Version> knownVersion = new SoftReference<>(null);
+        private SoftReference<Version> versionKnownToNode = new SoftReference<>(null);
 
         @GuardedBy("this")
         private boolean hasReceivedAnnouncement;
@@ -206,15 +206,15 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                     return;
                 }
                 hasReceivedAnnouncement = true;
-                knownVersion = recentVersions.stream()
+                versionKnownToNode = recentVersions.stream()
                         .flatMap(version -> Stream.ofNullable(version.get()))
-                        .filter(version -> version.isKnownTo(announcement))
+                        .filter(version -> version.matchesAnnouncedMap(announcement))
                         .findFirst()
                         .map(SoftReference::new)
-                        .orElse(knownVersion);
+                        .orElse(versionKnownToNode);
                 watchers.add(this);
             }
-            if (isStarted.compareAndSet(false, true)) {
+            if (isSenderStarted.compareAndSet(false, true)) {
                 senderThread.start();
             }
             sendUpdateIfBehind();
@@ -225,12 +225,12 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         private void sendUpdateIfBehind() {
             if (isBehind()) {
-                sendUpdate(hasLeader.getAsBoolean());
+                sendUpdate(hasRaftLeaderCheck.getAsBoolean());
             }
         }
 
         private synchronized boolean isBehind() {
-            var version = knownVersion.get();
+            var version = versionKnownToNode.get();
             return !hasSentFirstUpdate || version == null || version.serialNumber != newestVersion.serialNumber;
         }
 
@@ -239,11 +239,11 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 return;
             }
             var version = newestVersion;
-            call.onNext(version.updateFrom(knownVersion.get()).toBuilder()
+            call.onNext(version.buildUpdateSince(versionKnownToNode.get()).toBuilder()
                     .setSentinelId(hasSentFirstUpdate ? "" : sentinelId)
                     .setHasLeader(hasRaftLeader)
                     .build());
-            knownVersion = new SoftReference<>(version);
+            versionKnownToNode = new SoftReference<>(version);
             hasSentFirstUpdate = true;
         }
 

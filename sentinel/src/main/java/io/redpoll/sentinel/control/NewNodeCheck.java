@@ -23,7 +23,7 @@ final class NewNodeCheck {
     private final RpcChannels channels;
 
     /// One permit for each node that is being asked, which takes a thread and a connection.
-    private final Semaphore requestPermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax());
+    private final Semaphore statusRequestPermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax());
 
     NewNodeCheck(RpcChannels channels) {
         this.channels = channels;
@@ -36,42 +36,43 @@ final class NewNodeCheck {
             nodes.add(shard.getMaster());
             nodes.addAll(shard.getReplicasList());
         }
-        if (!requestPermits.tryAcquire(nodes.size())) {
+        if (!statusRequestPermits.tryAcquire(nodes.size())) {
             return Optional.of("the heap of the sentinels is too small for so many nodes");
         }
         try {
             return firstRefusalReason(nodes);
         } finally {
-            requestPermits.release(nodes.size());
+            statusRequestPermits.release(nodes.size());
         }
     }
 
     /// Why an empty node cannot join; empty if it can.
     Optional<String> refusalReason(NodeEntry node) {
-        return checkNodeStatus(node);
+        return fetchRefusalReason(node);
     }
 
     private Optional<String> firstRefusalReason(List<NodeEntry> nodes) {
-        var answers = new ArrayList<CompletableFuture<Optional<String>>>();
+        var refusalFutures = new ArrayList<CompletableFuture<Optional<String>>>();
         for (var node : nodes) {
-            answers.add(CompletableFuture.supplyAsync(() -> checkNodeStatus(node), Thread::startVirtualThread));
+            refusalFutures.add(
+                    CompletableFuture.supplyAsync(() -> fetchRefusalReason(node), Thread::startVirtualThread));
         }
-        answers.forEach(CompletableFuture::join); // no request may outlive its permit
-        return answers.stream()
+        refusalFutures.forEach(CompletableFuture::join); // no request may outlive its permit
+        return refusalFutures.stream()
                 .map(CompletableFuture::join)
                 .flatMap(Optional::stream)
                 .findFirst();
     }
 
-    private Optional<String> checkNodeStatus(NodeEntry node) {
-        String name = "node " + node.getHost() + ":" + node.getPort();
+    private Optional<String> fetchRefusalReason(NodeEntry node) {
+        String nodeDescription = "node " + node.getHost() + ":" + node.getPort();
         try {
             return statusProblem(
                             node,
                             channels.clusterNodeStub(node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()))
-                    .map(fault -> name + " " + fault);
+                    .map(fault -> nodeDescription + " " + fault);
         } catch (StatusRuntimeException unanswered) {
-            return Optional.of(name + " does not answer: " + PeerErrors.describe(unanswered));
+            return Optional.of(nodeDescription + " does not answer: " + PeerErrors.describe(unanswered));
         }
     }
 

@@ -27,59 +27,61 @@ final class NewShards {
         nodesByShard = IntStream.range(0, clusterSize.shardCount())
                 .<List<NodeEntry>>mapToObj(shard -> new ArrayList<>())
                 .toList();
-        var free = new ArrayList<NodeEntry>();
+        var unassignedNodes = new ArrayList<NodeEntry>();
         nodes.stream()
                 .sorted(Comparator.comparing(NodeEntry::getHost).thenComparingInt(NodeEntry::getPort))
                 .forEach(node -> {
                     if (!node.hasShard()) {
-                        free.add(node);
+                        unassignedNodes.add(node);
                     } else if (node.getShard() >= 0 && node.getShard() < clusterSize.shardCount()) {
                         nodesByShard.get(node.getShard()).add(node);
                     }
                 });
-        for (int count = 1; count <= clusterSize.nodesPerShard(); count++) {
-            addNodeToShardsSmallerThan(count, free);
+        for (int targetNodeCount = 1; targetNodeCount <= clusterSize.nodesPerShard(); targetNodeCount++) {
+            addNodeToShardsSmallerThan(targetNodeCount, unassignedNodes);
         }
     }
 
-    /// Adds one of the free nodes to each shard that has fewer than `count` nodes.
-    private void addNodeToShardsSmallerThan(int count, List<NodeEntry> freeNodes) {
+    /// Adds one of the free nodes to each shard that has fewer than `targetNodeCount` nodes.
+    private void addNodeToShardsSmallerThan(int targetNodeCount, List<NodeEntry> unassignedNodes) {
         for (var nodes : nodesByShard) {
-            if (nodes.size() < count && !freeNodes.isEmpty()) {
-                var hosts = nodes.stream().map(NodeEntry::getHost).collect(Collectors.toSet());
-                var next = freeNodes.stream()
-                        .filter(node -> !hosts.contains(node.getHost()))
+            if (nodes.size() < targetNodeCount && !unassignedNodes.isEmpty()) {
+                var hostsInShard = nodes.stream().map(NodeEntry::getHost).collect(Collectors.toSet());
+                var chosenNode = unassignedNodes.stream()
+                        .filter(node -> !hostsInShard.contains(node.getHost()))
                         .findFirst()
-                        .orElse(freeNodes.getFirst());
-                freeNodes.remove(next);
-                nodes.add(next);
+                        .orElse(unassignedNodes.getFirst());
+                unassignedNodes.remove(chosenNode);
+                nodes.add(chosenNode);
             }
         }
     }
 
     /// A description of the shards that need more nodes; empty if the cluster can be created.
     String describeMissingNodes() {
-        var lacking = IntStream.range(0, clusterSize.shardCount())
+        var shortageDescriptions = IntStream.range(0, clusterSize.shardCount())
                 .filter(shard -> nodesByShard.get(shard).size() < clusterSize.nodesPerShard())
                 .mapToObj(shard -> "shard %d has %d of %d nodes"
                         .formatted(shard, nodesByShard.get(shard).size(), clusterSize.nodesPerShard()))
                 .toList();
-        int named = Math.min(lacking.size(), REPORTED_SHARDS_MAX);
-        return String.join(", ", lacking.subList(0, named))
-                + (named < lacking.size() ? ", and " + (lacking.size() - named) + " more shards lack nodes" : "");
+        int reportedCount = Math.min(shortageDescriptions.size(), REPORTED_SHARDS_MAX);
+        return String.join(", ", shortageDescriptions.subList(0, reportedCount))
+                + (reportedCount < shortageDescriptions.size()
+                        ? ", and " + (shortageDescriptions.size() - reportedCount) + " more shards lack nodes"
+                        : "");
     }
 
     /// Each shard gets the same number of slots.
     CreateCluster toCreateRequest() {
-        var slots = SlotRanges.splitEvenly(clusterSize.shardCount());
-        var create = CreateCluster.newBuilder();
+        var slotRangesByShard = SlotRanges.splitEvenly(clusterSize.shardCount());
+        var requestBuilder = CreateCluster.newBuilder();
         for (int shard = 0; shard < clusterSize.shardCount(); shard++) {
             var nodes = nodesByShard.get(shard);
-            create.addShards(NewShard.newBuilder()
+            requestBuilder.addShards(NewShard.newBuilder()
                     .setMaster(nodes.getFirst())
                     .addAllReplicas(nodes.subList(1, nodes.size()))
-                    .addSlots(slots.get(shard)));
+                    .addSlots(slotRangesByShard.get(shard)));
         }
-        return create.build();
+        return requestBuilder.build();
     }
 }

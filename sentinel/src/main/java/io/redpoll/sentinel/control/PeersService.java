@@ -27,28 +27,29 @@ import java.util.function.Supplier;
 
 /// The service for other sentinels. It also works while this sentinel has not found its group yet.
 public final class PeersService extends PeersGrpc.PeersImplBase {
-    private static final int CALLBACK_TIMEOUT_MS = 2_000;
-    private static final int CONCURRENT_CALLBACKS_MAX = 16;
+    private static final int REACHABILITY_CHECK_TIMEOUT_MS = 2_000;
+    private static final int REACHABILITY_CHECKS_MAX = 16;
 
     private final String sentinelId;
     private final ControlGroup group;
     private final RpcChannels channels;
-    private final Supplier<OpinionsReply> opinions;
-    private final Supplier<List<NodeEntry>> newNodes;
-    private final Semaphore callBackPermits = new Semaphore(CONCURRENT_CALLBACKS_MAX);
+    private final Supplier<OpinionsReply> opinionsSupplier;
+    private final Supplier<List<NodeEntry>> newNodesSupplier;
+    private final Semaphore reachabilityCheckPermits = new Semaphore(REACHABILITY_CHECKS_MAX);
 
-    /// @param newNodes returns the nodes that are connected to this sentinel and are not in the cluster map
+    /// @param newNodesSupplier returns the nodes that are connected to this sentinel and are not in the cluster
+    ///     map
     public PeersService(
             String sentinelId,
             ControlGroup group,
             RpcChannels channels,
-            Supplier<OpinionsReply> opinions,
-            Supplier<List<NodeEntry>> newNodes) {
+            Supplier<OpinionsReply> opinionsSupplier,
+            Supplier<List<NodeEntry>> newNodesSupplier) {
         this.sentinelId = sentinelId;
         this.group = group;
         this.channels = channels;
-        this.opinions = opinions;
-        this.newNodes = newNodes;
+        this.opinionsSupplier = opinionsSupplier;
+        this.newNodesSupplier = newNodesSupplier;
     }
 
     /// A sentinel with data must not look like a new one while it reads its log.
@@ -58,25 +59,28 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
             replies.onError(stillStartingError());
             return;
         }
-        var failure = request.hasCallBack() ? callerUnreachableReason(request.getCallBack()) : "";
+        var unreachableReason = request.hasCallBack() ? callerUnreachableReason(request.getCallBack()) : "";
         replies.onNext(GroupView.ofThisSentinel(sentinelId, group).reply().toBuilder()
-                .setCallBackFailure(failure)
+                .setCallBackFailure(unreachableReason)
                 .build());
         replies.onCompleted();
     }
 
     private String callerUnreachableReason(GroupPeer caller) {
-        if (!callBackPermits.tryAcquire()) {
+        if (!reachabilityCheckPermits.tryAcquire()) {
             return "too many sentinels are joining at once";
         }
         try {
             var reply = channels.askForGroup(
-                    caller.getHost(), caller.getPort(), GroupRequest.getDefaultInstance(), CALLBACK_TIMEOUT_MS);
+                    caller.getHost(),
+                    caller.getPort(),
+                    GroupRequest.getDefaultInstance(),
+                    REACHABILITY_CHECK_TIMEOUT_MS);
             return reply.getSelf().getId().equals(caller.getId()) ? "" : "another sentinel answers there";
         } catch (StatusRuntimeException unanswered) {
             return PeerErrors.describe(unanswered);
         } finally {
-            callBackPermits.release();
+            reachabilityCheckPermits.release();
         }
     }
 
@@ -101,7 +105,8 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
 
     @Override
     public void newNodes(NewNodesRequest request, StreamObserver<NewNodesReply> replies) {
-        replies.onNext(NewNodesReply.newBuilder().addAllNodes(newNodes.get()).build());
+        replies.onNext(
+                NewNodesReply.newBuilder().addAllNodes(newNodesSupplier.get()).build());
         replies.onCompleted();
     }
 
@@ -112,12 +117,12 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
             public void onNext(OpinionsRequest request) {
                 // A sentinel reads each reply before it asks again.
                 if (((ServerCallStreamObserver<OpinionsReply>) replies).isReady()) {
-                    replies.onNext(opinions.get());
+                    replies.onNext(opinionsSupplier.get());
                 }
             }
 
             @Override
-            public void onError(Throwable gone) {}
+            public void onError(Throwable failure) {}
 
             @Override
             public void onCompleted() {

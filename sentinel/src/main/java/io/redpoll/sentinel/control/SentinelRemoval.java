@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
 /// Otherwise the group would keep its majority only as long as the machines of the former nodes are running.
 public final class SentinelRemoval implements StateListener {
     private final ControlGroup group;
-    private final String selfId;
+    private final String ownSentinelId;
     private final Events events;
     private final CoalescedTask removalTask = new CoalescedTask("surplus sentinels", this::removeSurplusSentinels);
 
-    /// @param selfId the id of this sentinel
-    public SentinelRemoval(ControlGroup group, String selfId, Events events) {
+    /// @param ownSentinelId the id of this sentinel
+    public SentinelRemoval(ControlGroup group, String ownSentinelId, Events events) {
         this.group = group;
-        this.selfId = selfId;
+        this.ownSentinelId = ownSentinelId;
         this.events = events;
     }
 
@@ -37,8 +37,8 @@ public final class SentinelRemoval implements StateListener {
         }
     }
 
-    private boolean isSelfFirstOf(List<SentinelEntry> kept) {
-        return !kept.isEmpty() && kept.getFirst().getId().equals(selfId);
+    private boolean isSelfFirstOf(List<SentinelEntry> keptSentinels) {
+        return !keptSentinels.isEmpty() && keptSentinels.getFirst().getId().equals(ownSentinelId);
     }
 
     /// The sentinels to keep. The first one removes the others. Empty if there is nothing to remove.
@@ -46,16 +46,16 @@ public final class SentinelRemoval implements StateListener {
         if (!hasSentinelOfFormerNode(map)) {
             return List.of();
         }
-        var up = map.getNodesList().stream()
+        var healthyNodeIds = map.getNodesList().stream()
                 .filter(node -> !node.getFailing())
                 .map(node -> node.getId())
                 .collect(Collectors.toSet());
-        int wanted = EmbeddedSentinel.sentinelCountFor(map.getNodesCount());
-        var staying = map.getSentinelsList().stream()
-                .filter(sentinel -> up.contains(sentinel.getId()))
-                .limit(wanted)
+        int targetSentinelCount = EmbeddedSentinel.sentinelCountFor(map.getNodesCount());
+        var stayingSentinels = map.getSentinelsList().stream()
+                .filter(sentinel -> healthyNodeIds.contains(sentinel.getId()))
+                .limit(targetSentinelCount)
                 .toList();
-        return staying.size() == wanted ? staying : List.of();
+        return stayingSentinels.size() == targetSentinelCount ? stayingSentinels : List.of();
     }
 
     /// Whether the map has an embedded sentinel whose node has left the cluster. Always false if the map also has
@@ -70,22 +70,22 @@ public final class SentinelRemoval implements StateListener {
     private void removeSurplusSentinels() {
         try {
             // A new member replays old maps. catchUp() would apply an entry, and so start another removal.
-            group.catchUpForClient();
-            var kept = sentinelsToKeep(group.state().map());
-            if (!isSelfFirstOf(kept)) {
+            group.catchUpAtClientPriority();
+            var keptSentinels = sentinelsToKeep(group.state().map());
+            if (!isSelfFirstOf(keptSentinels)) {
                 return;
             }
-            group.keepOnlyMembers(kept.stream()
+            group.keepOnlyMembers(keptSentinels.stream()
                     .map(sentinel -> new HostAndPort(sentinel.getHost(), sentinel.getPort()))
                     .toList());
             for (var sentinel : group.state().sentinels()) {
-                if (!kept.contains(sentinel)) {
+                if (!keptSentinels.contains(sentinel)) {
                     group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(sentinel.getId()));
                 }
             }
-        } catch (IOException notNow) {
+        } catch (IOException removalFailure) {
             events.logNotice("cannot remove the sentinels of former nodes, retrying when the cluster map changes: "
-                    + notNow.getMessage());
+                    + removalFailure.getMessage());
         }
     }
 }

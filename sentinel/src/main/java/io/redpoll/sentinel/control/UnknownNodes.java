@@ -36,7 +36,7 @@ final class UnknownNodes implements StateListener {
     private final Map<Object, NodeEntry> nodesByConnection = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isAdmitting = new AtomicBoolean();
-    private volatile boolean needsRecheck;
+    private volatile boolean needsAdmissionRecheck;
     private volatile String lastWarning = "";
 
     UnknownNodes(ControlGroup group, NewNodeCheck newNodeCheck, Events events) {
@@ -74,9 +74,9 @@ final class UnknownNodes implements StateListener {
     }
 
     private void scheduleAdmission(ControlState state) {
-        needsRecheck = true;
-        boolean anyToAdmit = nodesByConnection.values().stream().anyMatch(node -> mayJoin(state, node));
-        if (anyToAdmit && isAdmitting.compareAndSet(false, true)) {
+        needsAdmissionRecheck = true;
+        boolean hasNodeToAdmit = nodesByConnection.values().stream().anyMatch(node -> mayJoin(state, node));
+        if (hasNodeToAdmit && isAdmitting.compareAndSet(false, true)) {
             Thread.ofVirtual().name("unknown nodes").start(this::admitUntilDone);
         }
     }
@@ -84,44 +84,44 @@ final class UnknownNodes implements StateListener {
     /// Proposes the unknown nodes that may join, and retries until none is left.
     private void admitUntilDone() {
         try {
-            boolean isDone = false;
-            while (!isDone) {
-                needsRecheck = false;
-                isDone = tryAdmitAll();
-                if (!isDone) {
+            boolean areAllAdmitted = false;
+            while (!areAllAdmitted) {
+                needsAdmissionRecheck = false;
+                areAllAdmitted = tryAdmitAll();
+                if (!areAllAdmitted) {
                     Thread.sleep(RETRY_DELAY_MS);
                 }
             }
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             return;
         } finally {
             isAdmitting.set(false);
         }
-        if (needsRecheck) {
+        if (needsAdmissionRecheck) {
             scheduleAdmission(group.state());
         }
     }
 
     private boolean tryAdmitAll() {
-        boolean isDone = true;
+        boolean areAllAdmitted = true;
         for (var node : nodesByConnection.values()) {
             if (mayJoin(group.state(), node)) {
-                isDone &= tryAdmit(node);
+                areAllAdmitted &= tryAdmit(node);
             }
         }
-        return isDone;
+        return areAllAdmitted;
     }
 
     /// The connected nodes that are not in the cluster map. May briefly include nodes that have already stopped.
     List<NodeEntry> nodesOutsideMap() {
         var state = group.state();
-        var byId = new HashMap<String, NodeEntry>(); // a set of entries would be slow for equal hash codes
+        var nodesById = new HashMap<String, NodeEntry>(); // a set of entries would be slow for equal hash codes
         for (var node : nodesByConnection.values()) {
             if (state.node(node.getId()).isEmpty()) {
-                byId.put(node.getId(), node);
+                nodesById.put(node.getId(), node);
             }
         }
-        return List.copyOf(byId.values());
+        return List.copyOf(nodesById.values());
     }
 
     /// Whether the state machine would accept the node.
@@ -146,22 +146,22 @@ final class UnknownNodes implements StateListener {
 
     /// @return false if the proposal must be repeated later
     private boolean tryAdmit(NodeEntry node) {
-        boolean isReturning = wasReplacedInMap(group.state(), node);
-        var refusal = isReturning ? "" : newNodeCheck.refusalReason(node).orElse("");
+        boolean wasReplacedEarlier = wasReplacedInMap(group.state(), node);
+        var refusal = wasReplacedEarlier ? "" : newNodeCheck.refusalReason(node).orElse("");
         if (refusal.isEmpty()) {
             try {
                 var outcome =
                         group.commitAndAwaitApplied(ControlEntry.newBuilder().setAdmit(node));
                 if (outcome.getAccepted()) {
                     events.logNotice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
-                            + (isReturning
+                            + (wasReplacedEarlier
                                     ? " has come back and is a replica of its shard again"
                                     : " is new and joins the cluster"));
                     return true;
                 }
                 refusal = outcome.getReason();
-            } catch (IOException noAgreement) {
-                refusal = String.valueOf(noAgreement.getMessage());
+            } catch (IOException consensusFailure) {
+                refusal = String.valueOf(consensusFailure.getMessage());
             }
         }
         if (!refusal.equals(lastWarning)) {

@@ -22,47 +22,47 @@ import java.util.function.Supplier;
 /// A sentinel that leaves a group drops its log and takes a new Raft id. To its former group, that is the same as a
 /// lost disk, so no vote and no committed entry is ever contradicted.
 ///
-/// @param ownEntry returns the entry of this sentinel
-record GroupChanges(Supplier<SentinelEntry> ownEntry, ControlGroup group, RpcChannels channels, Events events) {
+/// @param ownSentinelEntry returns the entry of this sentinel
+record GroupChanges(Supplier<SentinelEntry> ownSentinelEntry, ControlGroup group, RpcChannels channels, Events events) {
     private static final long JOIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_DELAY_MS = 50;
 
     /// Enters the group of a leader. If that fails half-way, this sentinel founds a group of one.
     ///
-    /// @param isReturning whether that group has removed it. It then brings no masters along, because the group may
-    ///     have removed them, too
+    /// @param isRejoiningOwnGroup whether that group has removed it. It then brings no masters along, because the
+    ///     group may have removed them, too
     /// @throws IOException if this sentinel has stayed in its group
-    void moveToGroupOf(GroupView leader, boolean isReturning) throws IOException, InterruptedException {
-        requireReachableFrom(leader.reportingPeer().address());
-        group.runGroupMoveWithNewId(() -> {
-            var masters = monitoredMasterEntries();
-            if (!isReturning) {
-                for (var entry : masters) {
-                    group.commitInOtherGroup(leader.reportingPeer(), entry.toBuilder());
+    void moveToGroupOf(GroupView leaderView, boolean isRejoiningOwnGroup) throws IOException, InterruptedException {
+        requireSelfReachableFrom(leaderView.reportingPeer().address());
+        group.switchGroupWithNewId(() -> {
+            var monitoredMasterEntries = monitoredMasterEntries();
+            if (!isRejoiningOwnGroup) {
+                for (var entry : monitoredMasterEntries) {
+                    group.commitInOtherGroup(leaderView.reportingPeer(), entry.toBuilder());
                 }
             }
-            group.startAsNonMember(ownEntry.get().getId(), leader.peers());
+            group.startAsNonMember(ownSentinelEntry.get().getId(), leaderView.members());
             try {
-                enterGroup(leader.peers());
+                enterGroup(leaderView.members());
             } catch (IOException | RuntimeException failed) {
                 events.logNotice("Cannot enter the group of "
-                        + leader.reportingPeer().address() + ", starting a group of one: " + failed.getMessage());
-                createGroupWith(masters);
+                        + leaderView.reportingPeer().address() + ", starting a group of one: " + failed.getMessage());
+                createGroupWith(monitoredMasterEntries);
             }
         });
         events.logNotice(
                 "Joined the group of " + group.memberAddresses().size() + " sentinels: " + group.memberAddresses());
     }
 
-    private void requireReachableFrom(HostAndPort leader) throws IOException {
+    private void requireSelfReachableFrom(HostAndPort leaderAddress) throws IOException {
         var request = GroupRequest.newBuilder().setCallBack(group.selfAsPeer().toGroupPeer());
         try {
-            var failure = channels.askForGroup(
-                            leader.host(), leader.port(), request.build(), 2 * Survey.REPLY_TIMEOUT_MS)
+            var unreachableReason = channels.askForGroup(
+                            leaderAddress.host(), leaderAddress.port(), request.build(), 2 * Survey.REPLY_TIMEOUT_MS)
                     .getCallBackFailure();
-            if (!failure.isEmpty()) {
+            if (!unreachableReason.isEmpty()) {
                 throw new IOException("it cannot connect to this sentinel at " + group.selfAddress()
-                        + " (sentinel announce-ip and announce-port): " + failure);
+                        + " (sentinel announce-ip and announce-port): " + unreachableReason);
             }
         } catch (StatusRuntimeException unanswered) {
             throw new IOException(PeerErrors.describe(unanswered), unanswered);
@@ -70,76 +70,79 @@ record GroupChanges(Supplier<SentinelEntry> ownEntry, ControlGroup group, RpcCha
     }
 
     private List<ControlEntry> monitoredMasterEntries() {
-        return group.state().toMergeEntries();
+        return group.state().toMergeLogEntries();
     }
 
     /// Retries, because the group accepts one sentinel at a time.
-    private void enterGroup(List<Peer> firstKnown) throws IOException, InterruptedException {
-        long beganNs = System.nanoTime();
-        var known = firstKnown;
+    private void enterGroup(List<Peer> initialMembers) throws IOException, InterruptedException {
+        long startedAtNs = System.nanoTime();
+        var knownMembers = initialMembers;
         while (true) {
-            var survey = Survey.askMembers(known, group.selfAsPeer(), channels);
-            var asked = known;
-            var member = survey.answers().stream()
-                    .filter(answer -> asked.stream().anyMatch(answer::isReportedBy))
-                    .max(Comparator.comparing(GroupView::isLeader))
+            var survey = Survey.askMembers(knownMembers, group.selfAsPeer(), channels);
+            var askedMembers = knownMembers;
+            var leaderOrMemberView = survey.answers().stream()
+                    .filter(answer -> askedMembers.stream().anyMatch(answer::isReportedBy))
+                    .max(Comparator.comparing(GroupView::isReportedByLeader))
                     .orElseThrow(() -> new IOException("its members have left it, or do not answer"));
-            known = member.peers().isEmpty() ? known : member.peers();
+            knownMembers = leaderOrMemberView.members().isEmpty() ? knownMembers : leaderOrMemberView.members();
             try {
-                enterThroughLeader(member, survey);
+                enterThroughLeader(leaderOrMemberView, survey);
                 return;
-            } catch (IOException notYet) {
-                if (System.nanoTime() - beganNs > JOIN_TIMEOUT_NS) {
-                    throw notYet;
+            } catch (IOException joinFailure) {
+                if (System.nanoTime() - startedAtNs > JOIN_TIMEOUT_NS) {
+                    throw joinFailure;
                 }
                 Thread.sleep(RETRY_DELAY_MS);
             }
         }
     }
 
-    private void enterThroughLeader(GroupView leader, Survey survey) throws IOException {
-        if (!leader.isLeader()) {
+    private void enterThroughLeader(GroupView leaderView, Survey survey) throws IOException {
+        if (!leaderView.isReportedByLeader()) {
             throw new IOException("it has no leader");
         }
-        var own = group.selfAsPeer();
-        leader.peers().stream().filter(peer -> !peer.id().equals(own.id())).forEach(group::updatePeerAddress);
-        if (!leader.hasMember(own)) {
-            var next = new ArrayList<>(leader.peers());
-            next.removeAll(membersToReplace(leader, survey));
-            next.add(own);
-            group.changeMembers(leader.peers(), next);
+        var ownPeer = group.selfAsPeer();
+        leaderView.members().stream()
+                .filter(peer -> !peer.id().equals(ownPeer.id()))
+                .forEach(group::updatePeerAddress);
+        if (!leaderView.hasMember(ownPeer)) {
+            var newMembers = new ArrayList<>(leaderView.members());
+            newMembers.removeAll(membersToReplace(leaderView, survey));
+            newMembers.add(ownPeer);
+            group.changeMembers(leaderView.members(), newMembers);
         }
         commitJoinEntry();
-        if (group.isUnknownToLeader()) {
+        if (group.isSelfMissingFromRaftConfig()) {
             throw new IOException("its log does not list this sentinel");
         }
     }
 
     /// The members whose place this sentinel takes: those with its address or id, or else one that is down. Otherwise
     /// a group would lose its majority when its machines are replaced one after the other.
-    private List<Peer> membersToReplace(GroupView leader, Survey survey) {
-        var own = GroupView.ofThisSentinel(ownEntry.get().getId(), group);
-        var silent = leader.peers().stream()
+    private List<Peer> membersToReplace(GroupView leaderView, Survey survey) {
+        var ownView = GroupView.ofThisSentinel(ownSentinelEntry.get().getId(), group);
+        var unresponsiveMembers = leaderView.members().stream()
                 .filter(peer -> !survey.hasAnswered(peer))
                 .toList();
-        var former = silent.stream().filter(own::isReplacementOf).toList();
-        if (!former.isEmpty() || leader.reply().getHasCluster()) {
-            return former;
+        var ownFormerIdentities =
+                unresponsiveMembers.stream().filter(ownView::isReplacementOf).toList();
+        if (!ownFormerIdentities.isEmpty() || leaderView.reply().getHasCluster()) {
+            return ownFormerIdentities;
         }
-        return silent.stream()
-                .filter(peer -> survey.failures().containsKey(peer.address()))
+        return unresponsiveMembers.stream()
+                .filter(peer -> survey.failuresByAddress().containsKey(peer.address()))
                 .limit(1)
                 .toList();
     }
 
     /// Founds a group of one that has the masters of the present group.
     void startGroupOfOne() throws IOException, InterruptedException {
-        group.runGroupMoveWithNewId(() -> createGroupWith(monitoredMasterEntries()));
+        group.switchGroupWithNewId(() -> createGroupWith(monitoredMasterEntries()));
     }
 
-    private void createGroupWith(List<ControlEntry> masters) throws IOException {
-        group.startAlone(ownEntry.get().getId());
-        for (var entry : masters) {
+    private void createGroupWith(List<ControlEntry> monitoredMasterEntries) throws IOException {
+        group.startAlone(ownSentinelEntry.get().getId());
+        for (var entry : monitoredMasterEntries) {
             var outcome = group.commit(entry.toBuilder());
             if (!outcome.getAccepted()) {
                 events.logWarning(entry.getMerge().getMonitoredCount() + " masters are no longer monitored: "
@@ -150,8 +153,8 @@ record GroupChanges(Supplier<SentinelEntry> ownEntry, ControlGroup group, RpcCha
     }
 
     private void commitJoinEntry() throws IOException {
-        group.commit(ControlEntry.newBuilder().setJoin(ownEntry.get()));
-        group.catchUp();
+        group.commit(ControlEntry.newBuilder().setJoin(ownSentinelEntry.get()));
+        group.catchUpWithLeader();
     }
 
     /// Removes the sentinels that are not members from the state.
@@ -161,8 +164,8 @@ record GroupChanges(Supplier<SentinelEntry> ownEntry, ControlGroup group, RpcCha
         for (var sentinel : sentinels) {
             var address = new HostAndPort(sentinel.getHost(), sentinel.getPort());
             if (members.stream()
-                    .noneMatch(peer ->
-                            peer.belongsTo(sentinel.getId()) || peer.address().equals(address))) {
+                    .noneMatch(peer -> peer.belongsToSentinel(sentinel.getId())
+                            || peer.address().equals(address))) {
                 group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(sentinel.getId()));
             }
         }
@@ -170,34 +173,34 @@ record GroupChanges(Supplier<SentinelEntry> ownEntry, ControlGroup group, RpcCha
 
     /// Removes the members that do not answer. If they are too many for that, this sentinel founds a group of one.
     void removeUnreachableMembers() throws IOException, InterruptedException {
-        var own = group.selfAsPeer();
+        var ownPeer = group.selfAsPeer();
         var members = group.establishedPeers();
-        var survey = Survey.askMembers(members, own, channels);
-        var running = members.stream()
-                .filter(peer -> peer.equals(own) || survey.hasAnswered(peer))
+        var survey = Survey.askMembers(members, ownPeer, channels);
+        var respondingMembers = members.stream()
+                .filter(peer -> peer.equals(ownPeer) || survey.hasAnswered(peer))
                 .toList();
-        if (!running.contains(own) || 2 * running.size() <= members.size()) {
-            events.logNotice(
-                    "Only " + running.size() + " of " + members.size() + " sentinels answer, starting a new group");
+        if (!respondingMembers.contains(ownPeer) || 2 * respondingMembers.size() <= members.size()) {
+            events.logNotice("Only " + respondingMembers.size() + " of " + members.size()
+                    + " sentinels answer, starting a new group");
             startGroupOfOne();
             return;
         }
-        if (running.size() < members.size()) {
-            removeAllExcept(running, members);
+        if (respondingMembers.size() < members.size()) {
+            removeAllExcept(respondingMembers, members);
         }
-        group.catchUpForClient();
+        group.catchUpAtClientPriority();
         removeNonMemberEntries();
     }
 
     /// The first attempt fails if the leader is among the removed members and its successor is not elected in time, or
     /// if another sentinel changes the members, too.
-    private void removeAllExcept(List<Peer> running, List<Peer> members) throws IOException {
+    private void removeAllExcept(List<Peer> respondingMembers, List<Peer> members) throws IOException {
         try {
-            group.changeMembers(members, running);
+            group.changeMembers(members, respondingMembers);
         } catch (IOException refused) {
-            group.catchUp();
+            group.catchUpWithLeader();
             if (group.establishedPeers().equals(members)) {
-                group.changeMembers(members, running);
+                group.changeMembers(members, respondingMembers);
             }
         }
     }

@@ -18,10 +18,10 @@ record GroupChoice(GroupView ownView, List<GroupView> reportedViews) {
     private static final Comparator<GroupView> BY_GROUP_PREFERENCE = Comparator.<GroupView, Boolean>comparing(
                     view -> view.reply().getHasCluster())
             .thenComparingInt(GroupView::memberCount)
-            .thenComparing(GroupChoice::lowestId, Comparator.reverseOrder());
+            .thenComparing(GroupChoice::lowestMemberId, Comparator.reverseOrder());
 
-    private static String lowestId(GroupView view) {
-        return view.peers().stream()
+    private static String lowestMemberId(GroupView view) {
+        return view.members().stream()
                 .map(Peer::id)
                 .min(Comparator.naturalOrder())
                 .orElse("");
@@ -29,37 +29,39 @@ record GroupChoice(GroupView ownView, List<GroupView> reportedViews) {
 
     /// The group to move to; empty to stay.
     ///
-    /// @param others the answers of sentinels in other groups that monitor a common master
+    /// @param otherGroups the answers of sentinels in other groups that monitor a common master
     /// @param isElectionOverdue whether this sentinel has had no leader for longer than an election takes
-    Optional<GroupView> groupToJoin(List<GroupView> others, boolean isElectionOverdue) {
-        return others.stream()
-                .filter(other -> other.isLeader() && !ownView.reply().getHasCluster())
+    Optional<GroupView> groupToJoin(List<GroupView> otherGroups, boolean isElectionOverdue) {
+        return otherGroups.stream()
+                .filter(other -> other.isReportedByLeader() && !ownView.reply().getHasCluster())
                 .filter(other ->
                         ownView.reply().hasLeader() ? isOutrankedBy(other) : shouldLeaveFor(other, isElectionOverdue))
                 .max(BY_GROUP_PREFERENCE);
     }
 
     /// A leader that has a member in common with this group is a former leader that has not stepped down yet.
-    private boolean isOutrankedBy(GroupView other) {
-        return BY_GROUP_PREFERENCE.compare(other, ownView) > 0
-                && ownView.peers().stream().noneMatch(other::hasMember);
+    private boolean isOutrankedBy(GroupView otherGroup) {
+        return BY_GROUP_PREFERENCE.compare(otherGroup, ownView) > 0
+                && ownView.members().stream().noneMatch(otherGroup::hasMember);
     }
 
     /// Whether a sentinel without a leader gives up its group. The group may work on the other side of a network
     /// partition. So, as for a failover in Redis, it takes a majority of all sentinels that are known.
-    private boolean shouldLeaveFor(GroupView other, boolean isElectionOverdue) {
-        var remaining = ownView.peers().stream()
+    private boolean shouldLeaveFor(GroupView otherGroup, boolean isElectionOverdue) {
+        var unreplacedMembers = ownView.members().stream()
                 .filter(member -> reportedViews.stream().anyMatch(answer -> answer.isReportedBy(member))
                         || reportedViews.stream().noneMatch(answer -> answer.isReplacementOf(member)))
                 .toList();
-        boolean wasRemoved = ownView.peers().stream().anyMatch(other::hasMember);
-        if (wasRemoved || 2 * remaining.size() <= ownView.memberCount()) {
+        boolean hasSharedMember = ownView.members().stream().anyMatch(otherGroup::hasMember);
+        if (hasSharedMember || 2 * unreplacedMembers.size() <= ownView.memberCount()) {
             return true;
         }
-        long running = remaining.stream()
+        long respondingMemberCount = unreplacedMembers.stream()
                 .filter(member -> ownView.isReportedBy(member)
                         || reportedViews.stream().anyMatch(answer -> answer.isReportedBy(member)))
                 .count();
-        return isElectionOverdue && 2 * (other.memberCount() + running) > other.memberCount() + remaining.size();
+        return isElectionOverdue
+                && 2 * (otherGroup.memberCount() + respondingMemberCount)
+                        > otherGroup.memberCount() + unreplacedMembers.size();
     }
 }

@@ -37,12 +37,12 @@ public final class GroupDiscovery implements AutoCloseable {
     private static final long SURVEY_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// After this many election timeouts without a leader, the group has probably lost its majority.
-    private static final int LEADERLESS_TIMEOUTS_MAX = 3;
+    private static final int LEADERLESS_ELECTION_TIMEOUTS_MAX = 3;
 
     /// The pause between two attempts to recover from a failed move. Each uses up one of the limited changes.
     private static final long RECOVERY_RETRY_DELAY_NS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final int WARNINGS_MAX = 64;
+    private static final int DISTINCT_WARNINGS_MAX = 64;
     private static final int WARNING_LENGTH_MAX = 1 << 10;
 
     private final String sentinelId;
@@ -80,55 +80,56 @@ public final class GroupDiscovery implements AutoCloseable {
     /// Used only during a survey, which holds the lock.
     private final SurveyOrder surveyOrder = new SurveyOrder();
 
-    /// @param self returns the entry of this sentinel
+    /// @param ownSentinelEntry returns the entry of this sentinel
     /// @param isFormedByDiscovery whether the group has no configured members, and so is not meant for a cluster
     /// @param configuredPeers the addresses of `known-sentinel` lines
     /// @param tls the TLS context for connections to nodes
     public GroupDiscovery(
-            Supplier<SentinelEntry> self,
+            Supplier<SentinelEntry> ownSentinelEntry,
             boolean isFormedByDiscovery,
             List<HostAndPort> configuredPeers,
             ControlGroup group,
             RpcChannels channels,
             TlsContext tls,
             Events events) {
-        this.sentinelId = self.get().getId();
+        this.sentinelId = ownSentinelEntry.get().getId();
         this.isFormedByDiscovery = isFormedByDiscovery;
         this.configuredPeers = List.copyOf(configuredPeers);
         this.group = group;
         this.channels = channels;
         this.events = events;
         helloChannels = new HelloChannels(sentinelId, group, channels, tls, events);
-        groupChanges = new GroupChanges(self, group, channels, events);
+        groupChanges = new GroupChanges(ownSentinelEntry, group, channels, events);
     }
 
     /// Asks the sentinels that were heard of since the last call, and moves to a better group. May take seconds.
     public synchronized void surveyAndMoveToBetterGroup() throws InterruptedException {
-        recoverFromFailedMove();
-        long beganNs = System.nanoTime();
-        var masters =
+        recoverFromFailedGroupSwitch();
+        long startedAtNs = System.nanoTime();
+        var standaloneShards =
                 group.state().shards().stream().filter(Shard::isStandalone).toList();
-        helloChannels.updateConnections(masters);
-        if (masters.isEmpty() || group.leaderAddress().isPresent()) {
-            leaderSeenAtNs = beganNs;
+        helloChannels.updateConnections(standaloneShards);
+        if (standaloneShards.isEmpty() || group.leaderAddress().isPresent()) {
+            leaderSeenAtNs = startedAtNs;
         }
         var members = group.establishedPeers();
-        var senders = helloChannels.takeSenders().stream()
+        var helloSenders = helloChannels.drainHelloSenders().stream()
                 .filter(sender -> !members.contains(sender) && !sender.equals(group.selfAsPeer()))
                 .map(Peer::address)
                 .toList();
-        boolean mayBeRemoved = isFormedByDiscovery && group.leaderAddress().isEmpty();
-        if (masters.isEmpty() && !mayBeRemoved) {
+        boolean mayHaveBeenRemoved =
+                isFormedByDiscovery && group.leaderAddress().isEmpty();
+        if (standaloneShards.isEmpty() && !mayHaveBeenRemoved) {
             otherGroupViews = List.of();
-        } else if (!senders.isEmpty() || beganNs - lastSurveyAtNs >= SURVEY_PERIOD_NS) {
-            lastSurveyAtNs = beganNs;
-            moveToBetterGroupIfAny(surveySentinels(senders), beganNs - leaderSeenAtNs);
+        } else if (!helloSenders.isEmpty() || startedAtNs - lastSurveyAtNs >= SURVEY_PERIOD_NS) {
+            lastSurveyAtNs = startedAtNs;
+            moveToBetterGroupIfAny(surveySentinels(helloSenders), startedAtNs - leaderSeenAtNs);
         }
-        updateMastersPastDiscoveryWait(masters, beganNs);
+        updateMastersPastDiscoveryWait(standaloneShards, startedAtNs);
     }
 
     /// The state from before the move is still shown, so the new group gets all its masters.
-    private synchronized void recoverFromFailedMove() throws InterruptedException {
+    private synchronized void recoverFromFailedGroupSwitch() throws InterruptedException {
         if (group.isBetweenGroups() && System.nanoTime() - lastRecoveryAttemptAtNs >= RECOVERY_RETRY_DELAY_NS) {
             try {
                 groupChanges.startGroupOfOne();
@@ -139,112 +140,116 @@ public final class GroupDiscovery implements AutoCloseable {
         }
     }
 
-    private synchronized void moveToBetterGroupIfAny(List<GroupView> answers, long leaderlessNs)
+    private synchronized void moveToBetterGroupIfAny(List<GroupView> reportedViews, long timeWithoutLeaderNs)
             throws InterruptedException {
         var state = group.state();
-        var own = GroupView.ofThisSentinel(sentinelId, group);
-        var twin = answers.stream()
-                .filter(answer -> answer.sentinelId().equals(sentinelId) && !answer.isReportedBy(own.reportingPeer()))
+        var ownView = GroupView.ofThisSentinel(sentinelId, group);
+        var sentinelWithSameId = reportedViews.stream()
+                .filter(answer -> answer.reportingSentinelId().equals(sentinelId)
+                        && !answer.isReportedBy(ownView.reportingPeer()))
                 .findAny();
-        twin.ifPresent(
+        sentinelWithSameId.ifPresent(
                 answer -> warnOnce("The sentinel at " + answer.reportingPeer().address()
                         + " has the same id as this one. Remove sentinel myid and the data directory of one of them"));
-        otherGroupViews = answers.stream()
-                .filter(answer -> !answer.sentinelId().equals(sentinelId)
+        otherGroupViews = reportedViews.stream()
+                .filter(answer -> !answer.reportingSentinelId().equals(sentinelId)
                         && answer.memberCount() > 0
-                        && !answer.hasMember(own.reportingPeer()))
+                        && !answer.hasMember(ownView.reportingPeer()))
                 .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList())
-                        || (isFormedByDiscovery && isInOwnGroup(answer)))
+                        || (isFormedByDiscovery && sharesMemberWithOwnGroup(answer)))
                 .filter(answer -> !(state.hasCluster() && answer.reply().getHasCluster()))
-                .sorted(Comparator.comparing(GroupView::isLeader)
+                .sorted(Comparator.comparing(GroupView::isReportedByLeader)
                         .thenComparingInt(GroupView::memberCount)
                         .reversed())
                 .limit(SenderSample.SENDERS_MAX)
                 .toList();
         long electionWaitNs = TimeUnit.MILLISECONDS.toNanos(
-                (long) LEADERLESS_TIMEOUTS_MAX * group.timing().electionTimeoutMsMax());
-        var winner = new GroupChoice(own, answers).groupToJoin(otherGroupViews, leaderlessNs > electionWaitNs);
-        if (winner.isPresent() && twin.isEmpty()) {
-            moveToGroupOf(winner.get());
+                (long) LEADERLESS_ELECTION_TIMEOUTS_MAX * group.timing().electionTimeoutMsMax());
+        var betterGroup = new GroupChoice(ownView, reportedViews)
+                .groupToJoin(otherGroupViews, timeWithoutLeaderNs > electionWaitNs);
+        if (betterGroup.isPresent() && sentinelWithSameId.isEmpty()) {
+            moveToGroupOf(betterGroup.get());
         }
     }
 
-    private boolean isInOwnGroup(GroupView answer) {
-        return group.lastKnownPeers().stream().anyMatch(answer::hasMember);
+    private boolean sharesMemberWithOwnGroup(GroupView reportedView) {
+        return group.lastKnownPeers().stream().anyMatch(reportedView::hasMember);
     }
 
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
     /// no leader here, the members are asked, too.
-    private synchronized List<GroupView> surveySentinels(List<HostAndPort> senders) throws InterruptedException {
+    private synchronized List<GroupView> surveySentinels(List<HostAndPort> helloSenders) throws InterruptedException {
         var members = group.establishedPeers();
-        var required = new HashSet<HostAndPort>();
-        var unheard = new ArrayList<>(configuredPeers);
+        var requiredAddresses = new HashSet<HostAndPort>();
+        var configuredCandidates = new ArrayList<>(configuredPeers);
         if (group.leaderAddress().isPresent()) {
-            unheard.removeAll(group.memberAddresses());
+            configuredCandidates.removeAll(group.memberAddresses());
         } else {
-            required.addAll(group.memberAddresses());
+            requiredAddresses.addAll(group.memberAddresses());
         }
-        otherGroupViews.forEach(other -> required.add(other.reportingPeer().address()));
-        required.remove(group.selfAddress());
-        var candidates = surveyOrder.prioritize(senders, unheard).stream()
-                .filter(address -> !required.contains(address) && !address.equals(group.selfAddress()))
+        otherGroupViews.forEach(
+                other -> requiredAddresses.add(other.reportingPeer().address()));
+        requiredAddresses.remove(group.selfAddress());
+        var candidates = surveyOrder.prioritize(helloSenders, configuredCandidates).stream()
+                .filter(address -> !requiredAddresses.contains(address) && !address.equals(group.selfAddress()))
                 .toList();
-        var asked = new HashSet<>(required);
-        var survey = Survey.askSentinels(required, candidates, group.state(), channels, address -> {
-            asked.add(address);
+        var askedAddresses = new HashSet<>(requiredAddresses);
+        var survey = Survey.askSentinels(requiredAddresses, candidates, group.state(), channels, address -> {
+            askedAddresses.add(address);
             surveyOrder.recordRequest(address);
         });
-        survey.failures().forEach((address, failure) -> {
+        survey.failuresByAddress().forEach((address, failure) -> {
             // A sentinel that is starting replies with UNAVAILABLE itself, without a cause.
             boolean isUnreachable =
                     failure.getCause() != null || failure.getStatus().getCode() != Status.Code.UNAVAILABLE;
-            if (PeerErrors.isMisconfigured(failure) || (isUnreachable && senders.contains(address))) {
+            if (PeerErrors.isMisconfigured(failure) || (isUnreachable && helloSenders.contains(address))) {
                 warnOnce("Cannot connect to the sentinel at " + address + ": " + PeerErrors.describe(failure));
             }
         });
-        var leaders = survey.answers().stream()
+        var unaskedLeaderAddresses = survey.answers().stream()
                 .filter(answer -> answer.reply().hasLeader() && !answer.hasMember(group.selfAsPeer()))
                 .map(answer -> Peer.of(answer.reply().getLeader()).address())
-                .filter(leader -> !asked.contains(leader) && !leader.equals(group.selfAddress()))
+                .filter(leader -> !askedAddresses.contains(leader) && !leader.equals(group.selfAddress()))
                 .toList();
-        var answers = new ArrayList<>(survey.answers());
-        answers.addAll(Survey.askSentinels(
+        var reportedViews = new ArrayList<>(survey.answers());
+        reportedViews.addAll(Survey.askSentinels(
                         List.of(),
-                        surveyOrder.prioritize(leaders, List.of()),
+                        surveyOrder.prioritize(unaskedLeaderAddresses, List.of()),
                         group.state(),
                         channels,
                         surveyOrder::recordRequest)
                 .answers());
-        answers.stream()
+        reportedViews.stream()
                 .filter(answer -> members.stream().anyMatch(answer::isReportedBy))
                 .forEach(answer -> group.updatePeerAddress(answer.reportingPeer()));
-        return answers;
+        return reportedViews;
     }
 
-    private synchronized void updateMastersPastDiscoveryWait(List<Shard> masters, long surveyedNs) {
-        var answering = masters.stream()
+    private synchronized void updateMastersPastDiscoveryWait(List<Shard> standaloneShards, long surveyedAtNs) {
+        var identifiedMasterNames = standaloneShards.stream()
                 .filter(shard -> !shard.master().getId().isEmpty())
                 .map(Shard::name)
                 .collect(Collectors.toSet());
-        listeningSinceNsByMaster.keySet().retainAll(answering);
-        var done = new HashSet<String>();
-        for (var name : answering) {
-            if (surveyedNs - listeningSinceNsByMaster.computeIfAbsent(name, _ -> surveyedNs) >= DISCOVERY_WAIT_NS) {
-                done.add(name);
+        listeningSinceNsByMaster.keySet().retainAll(identifiedMasterNames);
+        var mastersPastWait = new HashSet<String>();
+        for (var name : identifiedMasterNames) {
+            if (surveyedAtNs - listeningSinceNsByMaster.computeIfAbsent(name, _ -> surveyedAtNs) >= DISCOVERY_WAIT_NS) {
+                mastersPastWait.add(name);
             }
         }
-        mastersPastDiscoveryWait = done;
+        mastersPastDiscoveryWait = mastersPastWait;
     }
 
-    private synchronized void moveToGroupOf(GroupView leader) throws InterruptedException {
+    private synchronized void moveToGroupOf(GroupView leaderView) throws InterruptedException {
         try {
-            groupChanges.moveToGroupOf(leader, isInOwnGroup(leader));
+            groupChanges.moveToGroupOf(leaderView, sharesMemberWithOwnGroup(leaderView));
             otherGroupViews = List.of();
             leaderSeenAtNs = System.nanoTime();
             groupChanges.removeNonMemberEntries();
             lastWarning = "";
         } catch (IOException failed) {
-            warnOnce("Cannot join the sentinel at " + leader.reportingPeer().address() + ": " + failed.getMessage());
+            warnOnce(
+                    "Cannot join the sentinel at " + leaderView.reportingPeer().address() + ": " + failed.getMessage());
         }
     }
 
@@ -252,7 +257,7 @@ public final class GroupDiscovery implements AutoCloseable {
     private synchronized void warnOnce(String reason) {
         var text = reason.substring(0, Math.min(reason.length(), WARNING_LENGTH_MAX));
         lastWarning = text;
-        if (loggedWarnings.size() < WARNINGS_MAX && loggedWarnings.add(text)) {
+        if (loggedWarnings.size() < DISTINCT_WARNINGS_MAX && loggedWarnings.add(text)) {
             events.logNotice(text);
         }
     }
@@ -267,11 +272,11 @@ public final class GroupDiscovery implements AutoCloseable {
         if (!shard.isStandalone()) {
             return Authority.FULL;
         }
-        int size = group.memberAddresses().size();
-        if ((size == 1 && !mastersPastDiscoveryWait.contains(shard.name())) || hasEqualOrLargerRivalGroup()) {
+        int memberCount = group.memberAddresses().size();
+        if ((memberCount == 1 && !mastersPastDiscoveryWait.contains(shard.name())) || hasEqualOrLargerRivalGroup()) {
             return Authority.NONE;
         }
-        return size < shard.directives().quorum() || helloChannels.hasRedisSentinels(shard.name())
+        return memberCount < shard.directives().quorum() || helloChannels.hasRedisSentinels(shard.name())
                 ? Authority.SHARED
                 : Authority.FULL;
     }
@@ -301,8 +306,8 @@ public final class GroupDiscovery implements AutoCloseable {
     }
 
     /// Founds a group of one if this sentinel was stopped on its way to another group.
-    public synchronized void recoverInterruptedMove() throws IOException, InterruptedException {
-        if (group.isUnknownToLeader() && !group.state().hasCluster()) {
+    public synchronized void recoverInterruptedGroupSwitch() throws IOException, InterruptedException {
+        if (group.isSelfMissingFromRaftConfig() && !group.state().hasCluster()) {
             groupChanges.startGroupOfOne();
         }
     }

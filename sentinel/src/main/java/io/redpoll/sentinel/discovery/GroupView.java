@@ -24,9 +24,9 @@ public record GroupView(GroupReply reply) {
                         group.establishedPeers().stream().map(Peer::toGroupPeer).toList())
                 .setHasCluster(state.hasCluster())
                 .addAllMonitored(state.snapshot().getMonitoredList());
-        var self = group.selfAsPeer();
-        if (!self.id().isEmpty()) {
-            reply.setSelf(self.toGroupPeer());
+        var ownPeer = group.selfAsPeer();
+        if (!ownPeer.id().isEmpty()) {
+            reply.setSelf(ownPeer.toGroupPeer());
         }
         group.leaderAsPeer().ifPresent(leader -> reply.setLeader(leader.toGroupPeer()));
         return new GroupView(reply.build());
@@ -37,10 +37,10 @@ public record GroupView(GroupReply reply) {
     /// @param ownState the master that stays is one that this state has, too
     /// @throws StatusRuntimeException if no sentinel would send the reply
     public static GroupView ofReply(GroupReply reply, ControlState ownState) {
-        var kept = reply.toBuilder().clearMonitored();
+        var trimmedReply = reply.toBuilder().clearMonitored();
         if (reply.getPeersCount() > StateLimits.SENTINELS_MAX
-                || hasRepeatedId(reply)
-                || ParsedSize.of(kept.build()) > PARSED_BYTES_MAX
+                || hasDuplicateMemberId(reply)
+                || ParsedSize.of(trimmedReply.build()) > PARSED_BYTES_MAX
                 || (reply.hasSelf() && !Peer.of(reply.getSelf()).isValid())
                 || (reply.hasLeader() && !Peer.of(reply.getLeader()).isValid())
                 || !reply.getPeersList().stream().map(Peer::of).allMatch(Peer::isValid)) {
@@ -48,15 +48,15 @@ public record GroupView(GroupReply reply) {
                     .withDescription("its reply is too large or invalid")
                     .asRuntimeException();
         }
-        ownState.firstMonitoredOf(reply.getMonitoredList()).ifPresent(kept::addMonitored);
-        return new GroupView(kept.build());
+        ownState.firstMonitoredOf(reply.getMonitoredList()).ifPresent(trimmedReply::addMonitored);
+        return new GroupView(trimmedReply.build());
     }
 
-    private static boolean hasRepeatedId(GroupReply reply) {
+    private static boolean hasDuplicateMemberId(GroupReply reply) {
         return reply.getPeersList().stream().map(GroupPeer::getId).distinct().count() < reply.getPeersCount();
     }
 
-    String sentinelId() {
+    String reportingSentinelId() {
         return reply.getSentinelId();
     }
 
@@ -64,7 +64,7 @@ public record GroupView(GroupReply reply) {
         return Peer.of(reply.getSelf());
     }
 
-    List<Peer> peers() {
+    List<Peer> members() {
         return reply.getPeersList().stream().map(Peer::of).toList();
     }
 
@@ -72,7 +72,7 @@ public record GroupView(GroupReply reply) {
         return reply.getPeersCount();
     }
 
-    boolean isLeader() {
+    boolean isReportedByLeader() {
         return reply.hasLeader()
                 && reply.getLeader().getId().equals(reply.getSelf().getId());
     }
@@ -90,6 +90,7 @@ public record GroupView(GroupReply reply) {
     /// Whether this sentinel has the address or the id of a member, but not its data.
     boolean isReplacementOf(Peer member) {
         return !isReportedBy(member)
-                && (reportingPeer().address().equals(member.address()) || member.belongsTo(sentinelId()));
+                && (reportingPeer().address().equals(member.address())
+                        || member.belongsToSentinel(reportingSentinelId()));
     }
 }

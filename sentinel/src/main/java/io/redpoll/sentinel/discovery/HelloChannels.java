@@ -45,7 +45,7 @@ final class HelloChannels implements AutoCloseable {
     private final RpcChannels channels;
     private final TlsContext tls;
     private final Events events;
-    private final SenderSample senders = new SenderSample(new SecureRandom());
+    private final SenderSample helloSenderSample = new SenderSample(new SecureRandom());
 
     @GuardedBy("this")
     private final Map<Node, Link> linksByNode = new HashMap<>();
@@ -63,42 +63,43 @@ final class HelloChannels implements AutoCloseable {
 
     /// Connects to the nodes of these shards, and disconnects from all others.
     synchronized void updateConnections(List<Shard> shards) {
-        var wanted = new HashMap<Node, Set<String>>();
+        var masterNamesByNode = new HashMap<Node, Set<String>>();
         for (var shard : isClosed ? List.<Shard>of() : shards) {
-            for (var entry : shard.nodes()) {
-                wanted.computeIfAbsent(toNode(shard, entry), _ -> new HashSet<>())
+            for (var nodeEntry : shard.nodes()) {
+                masterNamesByNode
+                        .computeIfAbsent(toNode(shard, nodeEntry), _ -> new HashSet<>())
                         .add(shard.name());
             }
         }
         linksByNode.entrySet().stream()
-                .filter(link -> !wanted.containsKey(link.getKey()))
-                .forEach(link -> link.getValue().threads.forEach(Thread::interrupt));
-        linksByNode.keySet().retainAll(wanted.keySet());
-        wanted.forEach((node, masters) ->
+                .filter(link -> !masterNamesByNode.containsKey(link.getKey()))
+                .forEach(link -> link.getValue().publishAndReceiveThreads.forEach(Thread::interrupt));
+        linksByNode.keySet().retainAll(masterNamesByNode.keySet());
+        masterNamesByNode.forEach((node, masters) ->
                 linksByNode.computeIfAbsent(node, _ -> new Link(node, masters)).masterNames = masters);
     }
 
-    private Node toNode(Shard shard, NodeEntry entry) {
+    private Node toNode(Shard shard, NodeEntry nodeEntry) {
         return new Node(
-                entry.getHost(),
-                entry.getPeerPort(),
+                nodeEntry.getHost(),
+                nodeEntry.getPeerPort(),
                 shard.directives().authUser(),
                 shard.directives().authPass(),
-                channels.commandName(shard.name(), "SUBSCRIBE"),
-                channels.commandName(shard.name(), "PUBLISH"));
+                channels.renamedCommandName(shard.name(), "SUBSCRIBE"),
+                channels.renamedCommandName(shard.name(), "PUBLISH"));
     }
 
     /// The senders since the last call, or a sample of them.
-    List<Peer> takeSenders() {
-        return senders.drain();
+    List<Peer> drainHelloSenders() {
+        return helloSenderSample.drain();
     }
 
     /// Whether Redis Sentinels monitor this master, too.
-    synchronized boolean hasRedisSentinels(String master) {
+    synchronized boolean hasRedisSentinels(String masterName) {
         long nowNs = System.nanoTime();
         return linksByNode.values().stream()
-                .anyMatch(link ->
-                        link.masterNames.contains(master) && nowNs - link.lastRedisHelloAtNs < REDIS_HELLO_TIMEOUT_NS);
+                .anyMatch(link -> link.masterNames.contains(masterName)
+                        && nowNs - link.lastRedisSentinelHelloAtNs < REDIS_HELLO_TIMEOUT_NS);
     }
 
     @Override
@@ -115,16 +116,16 @@ final class HelloChannels implements AutoCloseable {
     /// The two connections to one node.
     private final class Link {
         final Node node;
-        final List<Thread> threads;
+        final List<Thread> publishAndReceiveThreads;
         volatile Set<String> masterNames;
-        volatile long lastRedisHelloAtNs = System.nanoTime() - REDIS_HELLO_TIMEOUT_NS;
+        volatile long lastRedisSentinelHelloAtNs = System.nanoTime() - REDIS_HELLO_TIMEOUT_NS;
 
-        private final AtomicBoolean hasWarned = new AtomicBoolean();
+        private final AtomicBoolean hasWarnedOfNoPermission = new AtomicBoolean();
 
         Link(Node node, Set<String> masterNames) {
             this.node = node;
             this.masterNames = masterNames;
-            threads = List.of(
+            publishAndReceiveThreads = List.of(
                     Thread.ofVirtual()
                             .name("hello from " + node.host())
                             .start(() -> runWithReconnect(this::receiveHellos)),
@@ -146,7 +147,7 @@ final class HelloChannels implements AutoCloseable {
                     }
                     Thread.sleep(PUBLISH_PERIOD_MS / 2);
                 }
-            } catch (InterruptedException end) {
+            } catch (InterruptedException interrupted) {
                 // The node is no longer monitored.
             }
         }
@@ -155,18 +156,18 @@ final class HelloChannels implements AutoCloseable {
             throwIfError(client.sendAndReadReply(node.subscribeCommand(), SentinelHello.CHANNEL));
             while (!Thread.currentThread().isInterrupted()) {
                 var message = client.readReply();
-                var text = message.isEmpty() ? "" : message.getLast();
-                if (SentinelHello.isFromRedisSentinel(text)) {
-                    lastRedisHelloAtNs = System.nanoTime();
+                var helloText = message.isEmpty() ? "" : message.getLast();
+                if (SentinelHello.isFromRedisSentinel(helloText)) {
+                    lastRedisSentinelHelloAtNs = System.nanoTime();
                 }
-                SentinelHello.parseSender(text).ifPresent(senders::add);
+                SentinelHello.parseSender(helloText).ifPresent(helloSenderSample::add);
             }
         }
 
         private void publishHellos(ThrottledClient client) throws IOException, InterruptedException {
             while (true) {
-                for (var master : masterNames) {
-                    var shard = group.state().shard(master);
+                for (var masterName : masterNames) {
+                    var shard = group.state().shard(masterName);
                     if (shard.isPresent()) {
                         var hello = SentinelHello.format(sentinelId, group.selfAsPeer(), shard.get());
                         throwIfError(client.sendAndReadReply(node.publishCommand(), SentinelHello.CHANNEL, hello));
@@ -177,7 +178,7 @@ final class HelloChannels implements AutoCloseable {
         }
 
         private void throwIfError(String reply) throws IOException {
-            if (reply.startsWith("-NOPERM") && !hasWarned.getAndSet(true)) {
+            if (reply.startsWith("-NOPERM") && !hasWarnedOfNoPermission.getAndSet(true)) {
                 events.logNotice("Cannot find other sentinels through " + node.host() + ":" + node.port() + ": "
                         + reply.substring(1) + ". Give the user of sentinel auth-user +publish +subscribe &"
                         + SentinelHello.CHANNEL + ", or set sentinel peers");

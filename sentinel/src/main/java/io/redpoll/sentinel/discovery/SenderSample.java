@@ -16,18 +16,18 @@ final class SenderSample {
 
     private final RandomGenerator random;
     private final NavigableMap<Long, Peer> sendersByHash = new TreeMap<>();
-    private long seed;
+    private long hashSeed;
 
     SenderSample(RandomGenerator random) {
         this.random = random;
-        seed = random.nextLong();
+        hashSeed = random.nextLong();
     }
 
     synchronized void add(Peer sender) {
-        var text = sender.id() + " " + sender.address();
-        long hash = seed;
-        for (int i = 0; i < text.length(); i++) {
-            hash = new SplittableRandom(hash + text.charAt(i)).nextLong();
+        var idAndAddress = sender.id() + " " + sender.address();
+        long hash = hashSeed;
+        for (int i = 0; i < idAndAddress.length(); i++) {
+            hash = new SplittableRandom(hash + idAndAddress.charAt(i)).nextLong();
         }
         sendersByHash.put(hash, sender);
         if (sendersByHash.size() > SENDERS_MAX) {
@@ -37,9 +37,9 @@ final class SenderSample {
 
     /// Senders since the last call, in random order.
     synchronized List<Peer> drain() {
-        var taken = List.copyOf(sendersByHash.values());
+        var sampledSenders = List.copyOf(sendersByHash.values());
         sendersByHash.clear();
-        seed = random.nextLong();
-        return taken;
+        hashSeed = random.nextLong();
+        return sampledSenders;
     }
 }

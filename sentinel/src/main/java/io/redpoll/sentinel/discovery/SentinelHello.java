@@ -30,16 +30,16 @@ final class SentinelHello {
     }
 
     /// Who claims to have sent a message; empty if it is not one of ours.
-    static Optional<Peer> parseSender(String text) {
-        var fields = REDPOLL_HELLO_PATTERN.matcher(text);
-        if (isFromRedisSentinel(text) || !fields.matches() || Integer.parseInt(fields.group(2)) > PORT_MAX) {
+    static Optional<Peer> parseSender(String helloMessage) {
+        var matcher = REDPOLL_HELLO_PATTERN.matcher(helloMessage);
+        if (isFromRedisSentinel(helloMessage) || !matcher.matches() || Integer.parseInt(matcher.group(2)) > PORT_MAX) {
             return Optional.empty();
         }
         return Optional.of(
-                new Peer(fields.group(3), new HostAndPort(fields.group(1), Integer.parseInt(fields.group(2)))));
+                new Peer(matcher.group(3), new HostAndPort(matcher.group(1), Integer.parseInt(matcher.group(2)))));
     }
 
-    static boolean isFromRedisSentinel(String text) {
-        return text.split(",", -1).length == REDIS_FIELD_COUNT;
+    static boolean isFromRedisSentinel(String helloMessage) {
+        return helloMessage.split(",", -1).length == REDIS_FIELD_COUNT;
     }
 }

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 
 /// The replies of sentinels that were asked for their groups. Members are asked at once, and strangers a few at a time.
 ///
-/// @param failures the addresses at which no sentinel has accepted our login and answered
-record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> failures) {
+/// @param failuresByAddress the addresses at which no sentinel has accepted our login and answered
+record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> failuresByAddress) {
     /// Long, because a process that is just starting on a busy machine needs time for its first answer.
     static final int REPLY_TIMEOUT_MS = 2_000;
 
@@ -32,66 +32,66 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
 
     /// Asks, and waits for all replies.
     ///
-    /// @param required addresses that are always asked
+    /// @param requiredAddresses addresses that are always asked
     /// @param candidates addresses that are asked in this order, as far as there is time
     /// @param ownState an answer keeps only a master that this state has, too
-    /// @param onAsked told on the caller's thread about each candidate that is asked
+    /// @param onCandidateAsked told on the caller's thread about each candidate that is asked
     static Survey askSentinels(
-            Collection<HostAndPort> required,
+            Collection<HostAndPort> requiredAddresses,
             List<HostAndPort> candidates,
             ControlState ownState,
             RpcChannels channels,
-            Consumer<HostAndPort> onAsked)
+            Consumer<HostAndPort> onCandidateAsked)
             throws InterruptedException {
         var answers = new ConcurrentLinkedQueue<GroupView>();
-        var failures = new ConcurrentHashMap<HostAndPort, StatusRuntimeException>();
-        Consumer<HostAndPort> ask = address -> {
+        var failuresByAddress = new ConcurrentHashMap<HostAndPort, StatusRuntimeException>();
+        Consumer<HostAndPort> askSentinel = address -> {
             try {
                 var reply = channels.askForGroup(
                         address.host(), address.port(), GroupRequest.getDefaultInstance(), REPLY_TIMEOUT_MS);
                 answers.add(GroupView.ofReply(reply, ownState));
             } catch (StatusRuntimeException unanswered) {
-                failures.put(address, unanswered);
+                failuresByAddress.put(address, unanswered);
             }
         };
         var connectionPermits = new Semaphore(NON_MEMBER_CONNECTIONS_MAX);
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Consumer<HostAndPort> askInTurn = address -> threads.execute(() -> {
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            Consumer<HostAndPort> askAndReleasePermit = address -> executor.execute(() -> {
                 try {
-                    ask.accept(address);
+                    askSentinel.accept(address);
                 } finally {
                     connectionPermits.release();
                 }
             });
-            for (var address : Set.copyOf(required)) {
+            for (var address : Set.copyOf(requiredAddresses)) {
                 if (channels.isKnownSentinel(address.host(), address.port())) {
-                    threads.execute(() -> ask.accept(address));
+                    executor.execute(() -> askSentinel.accept(address));
                 } else {
                     connectionPermits.acquire();
-                    askInTurn.accept(address);
+                    askAndReleasePermit.accept(address);
                 }
             }
             connectionPermits.acquire(); // the time of the candidates begins when the first one can be asked
             connectionPermits.release();
-            long endNs = System.nanoTime() + CANDIDATE_SURVEY_TIME_NS_MAX;
+            long deadlineNs = System.nanoTime() + CANDIDATE_SURVEY_TIME_NS_MAX;
             for (var address : candidates) {
-                long leftNs = endNs - System.nanoTime();
-                if (leftNs <= 0 || !connectionPermits.tryAcquire(leftNs, TimeUnit.NANOSECONDS)) {
+                long remainingNs = deadlineNs - System.nanoTime();
+                if (remainingNs <= 0 || !connectionPermits.tryAcquire(remainingNs, TimeUnit.NANOSECONDS)) {
                     break;
                 }
-                onAsked.accept(address);
-                askInTurn.accept(address);
+                onCandidateAsked.accept(address);
+                askAndReleasePermit.accept(address);
             }
         }
-        return new Survey(List.copyOf(answers), failures);
+        return new Survey(List.copyOf(answers), failuresByAddress);
     }
 
-    /// Asks all members except `self`.
-    static Survey askMembers(List<Peer> members, Peer self, RpcChannels channels) throws InterruptedException {
+    /// Asks all members except `ownPeer`.
+    static Survey askMembers(List<Peer> members, Peer ownPeer, RpcChannels channels) throws InterruptedException {
         return askSentinels(
                 members.stream()
                         .map(Peer::address)
-                        .filter(address -> !address.equals(self.address()))
+                        .filter(address -> !address.equals(ownPeer.address()))
                         .toList(),
                 List.of(),
                 ControlState.empty(),

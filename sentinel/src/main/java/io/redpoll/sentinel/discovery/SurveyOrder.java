@@ -17,35 +17,36 @@ final class SurveyOrder {
     private static final int TRACKED_ADDRESSES_MAX = 256;
 
     /// The number of the last request to each address, oldest first.
-    private final SequencedMap<HostAndPort, Long> lastRequestNumbers = new LinkedHashMap<>();
+    private final SequencedMap<HostAndPort, Long> lastRequestNumberByAddress = new LinkedHashMap<>();
 
     private long requestCount;
 
-    List<HostAndPort> prioritize(Collection<HostAndPort> announced, Collection<HostAndPort> configured) {
-        var first = longestWaitingFirst(announced);
-        var second = longestWaitingFirst(configured);
-        var order = new LinkedHashSet<HostAndPort>();
-        for (int i = 0; i < Math.max(first.size(), second.size()); i++) {
-            if (i < first.size()) {
-                order.add(first.get(i));
+    List<HostAndPort> prioritize(
+            Collection<HostAndPort> announcedAddresses, Collection<HostAndPort> configuredAddresses) {
+        var sortedAnnounced = leastRecentlyAskedFirst(announcedAddresses);
+        var sortedConfigured = leastRecentlyAskedFirst(configuredAddresses);
+        var interleaved = new LinkedHashSet<HostAndPort>();
+        for (int i = 0; i < Math.max(sortedAnnounced.size(), sortedConfigured.size()); i++) {
+            if (i < sortedAnnounced.size()) {
+                interleaved.add(sortedAnnounced.get(i));
             }
-            if (i < second.size()) {
-                order.add(second.get(i));
+            if (i < sortedConfigured.size()) {
+                interleaved.add(sortedConfigured.get(i));
             }
         }
-        return List.copyOf(order);
+        return List.copyOf(interleaved);
     }
 
-    private List<HostAndPort> longestWaitingFirst(Collection<HostAndPort> addresses) {
+    private List<HostAndPort> leastRecentlyAskedFirst(Collection<HostAndPort> addresses) {
         var sorted = new ArrayList<>(addresses);
-        sorted.sort(Comparator.comparing(address -> lastRequestNumbers.getOrDefault(address, 0L)));
+        sorted.sort(Comparator.comparing(address -> lastRequestNumberByAddress.getOrDefault(address, 0L)));
         return sorted;
     }
 
     void recordRequest(HostAndPort address) {
-        lastRequestNumbers.putLast(address, ++requestCount);
-        if (lastRequestNumbers.size() > TRACKED_ADDRESSES_MAX) {
-            lastRequestNumbers.pollFirstEntry();
+        lastRequestNumberByAddress.putLast(address, ++requestCount);
+        if (lastRequestNumberByAddress.size() > TRACKED_ADDRESSES_MAX) {
+            lastRequestNumberByAddress.pollFirstEntry();
         }
     }
 }

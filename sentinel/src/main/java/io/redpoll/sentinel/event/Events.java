@@ -21,18 +21,18 @@ public final class Events {
         subscribers.add(subscriber);
     }
 
-    public void publish(String event, String message) {
-        log.warning(event + " " + message);
-        subscribers.forEach(subscriber -> subscriber.accept(event, message));
+    public void publish(String eventName, String message) {
+        log.warning(eventName + " " + message);
+        subscribers.forEach(subscriber -> subscriber.accept(eventName, message));
     }
 
     /// Reports an event of one node of a shard.
-    public void publish(String event, Shard shard, NodeEntry node) {
-        publish(event, describeNode(shard, node));
+    public void publish(String eventName, Shard shard, NodeEntry node) {
+        publish(eventName, describeNode(shard, node));
     }
 
-    public void publish(String event, Shard shard, NodeEntry node, String details) {
-        publish(event, describeNode(shard, node) + " " + details);
+    public void publish(String eventName, Shard shard, NodeEntry node, String details) {
+        publish(eventName, describeNode(shard, node) + " " + details);
     }
 
     /// Writes a line to the log only.
@@ -47,11 +47,11 @@ public final class Events {
 
     private static String describeNode(Shard shard, NodeEntry node) {
         var master = shard.master();
-        String masterText = shard.name() + " " + master.getHost() + " " + master.getPort();
+        String masterDescription = shard.name() + " " + master.getHost() + " " + master.getPort();
         if (node.getId().equals(master.getId())) {
-            return "master " + masterText;
+            return "master " + masterDescription;
         }
         String address = node.getHost() + " " + node.getPort();
-        return "slave " + node.getHost() + ":" + node.getPort() + " " + address + " @ " + masterText;
+        return "slave " + node.getHost() + ":" + node.getPort() + " " + address + " @ " + masterDescription;
     }
 }

@@ -20,7 +20,7 @@ public final class SentinelLog implements EventLogger {
 
     private final PrintStream out;
     private final Clock clock;
-    private volatile Level lowestLevel = Level.INFO;
+    private volatile Level lowestLoggedLevel = Level.INFO;
     private volatile Formatter formatter =
             newFormatter(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
 
@@ -31,13 +31,13 @@ public final class SentinelLog implements EventLogger {
 
     /// Applies `loglevel`, `log-format` and `log-timestamp-format`.
     public void configure(ProcessConfig config) {
-        lowestLevel = config.logLevel().lowestJavaLevel();
+        lowestLoggedLevel = config.logLevel().lowestJavaLevel();
         formatter = newFormatter(config.logFormat(), config.logTimestampFormat());
     }
 
     private static Formatter newFormatter(
-            RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestamps) {
-        return new RedisLogFormatter(() -> RedisLogFormatter.ROLE_SENTINEL, format, timestamps);
+            RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestampFormat) {
+        return new RedisLogFormatter(() -> RedisLogFormatter.ROLE_SENTINEL, format, timestampFormat);
     }
 
     @Override
@@ -54,10 +54,10 @@ public final class SentinelLog implements EventLogger {
         writeLine(new LogRecord(level, text));
     }
 
-    private void writeLine(LogRecord entry) {
-        if (entry.getLevel().intValue() >= lowestLevel.intValue()) {
-            entry.setInstant(clock.instant());
-            out.print(formatter.format(entry));
+    private void writeLine(LogRecord logRecord) {
+        if (logRecord.getLevel().intValue() >= lowestLoggedLevel.intValue()) {
+            logRecord.setInstant(clock.instant());
+            out.print(formatter.format(logRecord));
             out.flush();
         }
     }
@@ -67,11 +67,11 @@ public final class SentinelLog implements EventLogger {
     /// with nodes log the same as in a node.
     public void redirectLibraryLogs() {
         LogManager.getLogManager().reset();
-        var root = Logger.getLogger("");
-        root.setLevel(Level.SEVERE);
+        var rootLogger = Logger.getLogger("");
+        rootLogger.setLevel(Level.SEVERE);
         REDPOLL_LOGGER.setLevel(Level.INFO);
         var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
-        root.addHandler(new Handler() {
+        rootLogger.addHandler(new Handler() {
             @Override
             public void publish(LogRecord record) {
                 if (throttle.isLoggable(record)) {

@@ -13,21 +13,21 @@ import java.util.Map;
 /// A sentinel that starts or joins applies the group's log from the beginning. It does not publish the failovers that
 /// happened before it started or joined.
 public final class SwitchMaster implements StateListener {
-    private final String selfId;
+    private final String ownSentinelId;
     private final Events events;
-    private final Map<String, NodeEntry> lastPublishedMasters = new HashMap<>();
+    private final Map<String, NodeEntry> lastPublishedMasterByShard = new HashMap<>();
 
-    /// @param selfId the id of this sentinel
-    public SwitchMaster(String selfId, Events events) {
-        this.selfId = selfId;
+    /// @param ownSentinelId the id of this sentinel
+    public SwitchMaster(String ownSentinelId, Events events) {
+        this.ownSentinelId = ownSentinelId;
         this.events = events;
     }
 
     @Override
     public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
-        boolean hasJoined =
-                after.sentinels().stream().anyMatch(sentinel -> sentinel.getId().equals(selfId));
-        trackMasters(before, after, entry, hasJoined);
+        boolean hasSelfJoinedGroup =
+                after.sentinels().stream().anyMatch(sentinel -> sentinel.getId().equals(ownSentinelId));
+        trackMasters(before, after, entry, hasSelfJoinedGroup);
     }
 
     @Override
@@ -36,13 +36,13 @@ public final class SwitchMaster implements StateListener {
     }
 
     private void trackMasters(ControlState before, ControlState after, ControlEntry entry, boolean shouldPublish) {
-        lastPublishedMasters.keySet().removeIf(name -> after.shard(name).isEmpty());
+        lastPublishedMasterByShard.keySet().removeIf(name -> after.shard(name).isEmpty());
         switch (entry.getChangeCase()) {
             case INSTALLED ->
                 after.shard(entry.getInstalled().getShard())
                         .ifPresent(shard -> onMasterInstalled(shard, shouldPublish));
             case CHANGE_NOT_SET -> {
-                lastPublishedMasters.clear();
+                lastPublishedMasterByShard.clear();
                 onMastersReplaced(before, after, shouldPublish);
             }
             case MERGE -> onMastersReplaced(before, after, shouldPublish);
@@ -53,7 +53,7 @@ public final class SwitchMaster implements StateListener {
             }
             case APPOINT ->
                 before.shard(entry.getAppoint().getShard())
-                        .ifPresent(shard -> lastPublishedMasters.putIfAbsent(shard.name(), shard.master()));
+                        .ifPresent(shard -> lastPublishedMasterByShard.putIfAbsent(shard.name(), shard.master()));
             default -> {}
         }
     }
@@ -62,22 +62,25 @@ public final class SwitchMaster implements StateListener {
     /// others, or has found that `sentinel monitor` names a replica.
     private void onMastersReplaced(ControlState before, ControlState after, boolean shouldPublish) {
         for (var shard : after.shards()) {
-            var old = before.shard(shard.name()).map(Shard::master).orElse(shard.master());
+            var oldMaster = before.shard(shard.name()).map(Shard::master).orElse(shard.master());
             var master = shard.master();
-            if (old.getId().equals(master.getId())) {
+            if (oldMaster.getId().equals(master.getId())) {
                 continue;
             }
-            lastPublishedMasters.remove(shard.name());
-            if (shouldPublish && !(old.getHost().equals(master.getHost()) && old.getPort() == master.getPort())) {
-                publishSwitch(shard, old);
+            lastPublishedMasterByShard.remove(shard.name());
+            if (shouldPublish
+                    && !(oldMaster.getHost().equals(master.getHost()) && oldMaster.getPort() == master.getPort())) {
+                publishSwitch(shard, oldMaster);
             }
         }
     }
 
     private void onMasterInstalled(Shard shard, boolean shouldPublish) {
-        var old = lastPublishedMasters.put(shard.name(), shard.master());
-        if (shouldPublish && old != null && !old.getId().equals(shard.master().getId())) {
-            publishSwitch(shard, old);
+        var oldMaster = lastPublishedMasterByShard.put(shard.name(), shard.master());
+        if (shouldPublish
+                && oldMaster != null
+                && !oldMaster.getId().equals(shard.master().getId())) {
+            publishSwitch(shard, oldMaster);
         }
     }
 

@@ -30,13 +30,13 @@ public record Ballot(Shard shard, long epoch, String coordinatorId) {
     public record Candidacy(@Nullable String requiredNodeId, boolean isForced, long dataEpochMax) {
         public static final Candidacy ANY_NODE = new Candidacy(null, false, Long.MAX_VALUE);
 
-        static Candidacy onlyNode(String node, boolean isForced) {
-            return new Candidacy(node, isForced, Long.MAX_VALUE);
+        static Candidacy onlyNode(String nodeId, boolean isForced) {
+            return new Candidacy(nodeId, isForced, Long.MAX_VALUE);
         }
 
         /// Limits the election to the nodes that have the current master's data. This excludes a replica that began a
         /// newer epoch by itself, because its data has diverged.
-        static Candidacy withDataUpTo(long epoch) {
+        static Candidacy withDataEpochAtMost(long epoch) {
             return new Candidacy(null, false, epoch);
         }
     }
@@ -49,15 +49,15 @@ public record Ballot(Shard shard, long epoch, String coordinatorId) {
 
     /// Creates the ballot for an election that a sentinel runs.
     ///
-    /// @param sentinel the sentinel's id
-    public static Ballot forSentinel(String sentinel, Shard shard, long epoch) {
-        return new Ballot(shard, epoch, sentinel + "/" + uniqueName(shard));
+    /// @param sentinelId the sentinel's id
+    public static Ballot forSentinel(String sentinelId, Shard shard, long epoch) {
+        return new Ballot(shard, epoch, sentinelId + "/" + uniqueShardName(shard));
     }
 
     /// A sentinel may begin the same epoch in two shards, and a node that moves between them must not mistake their
     /// journals for the same history. Outside a cluster, one node can have two names, and a name can be used again
     /// for other nodes.
-    private static String uniqueName(Shard shard) {
+    private static String uniqueShardName(Shard shard) {
         var nameAndMaster = shard.name() + " " + shard.master().getId();
         return shard.isStandalone()
                 ? UUID.nameUUIDFromBytes(nameAndMaster.getBytes(UTF_8)).toString()
@@ -74,56 +74,57 @@ public record Ballot(Shard shard, long epoch, String coordinatorId) {
 
     /// The epoch for the next attempt if a node has refused because it already promised this epoch or a newer one;
     /// otherwise 0.
-    public long nextEpoch(Collection<PromiseReply> replies) {
-        long newest = replies.stream()
+    public long retryEpochOrZero(Collection<PromiseReply> replies) {
+        long highestPromisedEpoch = replies.stream()
                 .filter(reply -> !reply.getGranted())
                 .mapToLong(PromiseReply::getPromisedEpoch)
                 .filter(Epochs::isPlausible)
                 .max()
                 .orElse(0);
-        return newest < epoch ? 0 : newest + 1;
+        return highestPromisedEpoch < epoch ? 0 : highestPromisedEpoch + 1;
     }
 
     /// Counts the answers.
-    public Outcome countVotes(Collection<PromiseReply> all, Candidacy candidacy) {
-        var answers = clearUnrelatedData(all.stream()
+    public Outcome countVotes(Collection<PromiseReply> allReplies, Candidacy candidacy) {
+        var memberReplies = disregardOtherShardsData(allReplies.stream()
                 .filter(reply -> shard.node(reply.getNodeId()).isPresent())
                 .map(reply -> !candidacy.isForced() && isStillInFormerShard(reply) ? asEmptyNodeReply(reply) : reply)
                 .toList());
-        var replies = eligibleReplies(answers, candidacy);
-        var wanted = candidacy.requiredNodeId();
+        var eligibleReplies = eligibleReplies(memberReplies, candidacy);
+        var requiredNodeId = candidacy.requiredNodeId();
         if (candidacy.isForced()) {
-            return replies.stream()
-                    .filter(reply -> reply.getGranted() && reply.getNodeId().equals(wanted))
+            return eligibleReplies.stream()
+                    .filter(reply -> reply.getGranted() && reply.getNodeId().equals(requiredNodeId))
                     .findFirst()
                     .map(reply -> new Outcome(reply, ""))
                     .orElse(new Outcome(null, "the node did not promise epoch " + epoch));
         }
-        var electorate = electorate(wanted, replies);
-        if (!MasterSelection.isQuorum(repliesOfVoters(replies), electorate)) {
+        var electorate = electorate(requiredNodeId, eligibleReplies);
+        if (!MasterSelection.isQuorum(repliesOfVoters(eligibleReplies), electorate)) {
             return new Outcome(
                     null,
                     (shard.strictReplicaCount() > 0 ? "replication-mode strict: " : "") + "an election needs "
                             + shard.votesNeeded() + " of "
                             + shard.voterIds().size()
                             + " nodes with all their data, or acknowledged writes could be lost"
-                            + (replies.size() == answers.size()
+                            + (eligibleReplies.size() == memberReplies.size()
                                     ? ""
                                     : ". An operator has made a replica a master, and it has other data;"
                                             + " cluster-cli failover --force NODE chooses which data is kept"));
         }
-        var best = MasterSelection.chooseAmong(replies, electorate).orElse(null);
-        if (best == null) {
+        var bestCandidate =
+                MasterSelection.chooseNewMaster(eligibleReplies, electorate).orElse(null);
+        if (bestCandidate == null) {
             return new Outcome(
                     null,
                     "no node that answers is known to have all data, or only replicas with replica-priority 0;"
                             + " cluster-cli failover --force NODE makes one lead with the data that it has");
         }
-        if (wanted != null && !wanted.equals(best.getNodeId())) {
-            var node = shard.node(best.getNodeId()).orElseThrow();
+        if (requiredNodeId != null && !requiredNodeId.equals(bestCandidate.getNodeId())) {
+            var node = shard.node(bestCandidate.getNodeId()).orElseThrow();
             return new Outcome(null, node.getHost() + ":" + node.getPort() + " has newer writes");
         }
-        return new Outcome(best, "");
+        return new Outcome(bestCandidate, "");
     }
 
     /// A replica that moves here in a cluster promises nothing until it has this shard's data. That needs a master, so
@@ -145,14 +146,14 @@ public record Ballot(Shard shard, long epoch, String coordinatorId) {
 
     /// Counts nodes with unrelated data as empty. Outside strict mode, they can still win if no node with the
     /// shard's data answers, because all nodes may have been replaced.
-    private List<PromiseReply> clearUnrelatedData(List<PromiseReply> answers) {
-        boolean hasData = answers.stream()
+    private List<PromiseReply> disregardOtherShardsData(List<PromiseReply> memberReplies) {
+        boolean hasData = memberReplies.stream()
                 .anyMatch(reply ->
                         (reply.getCaughtUp() || reply.getKeys() > 0) && !shard.isUnrelatedShardId(reply.getShardId()));
         if (!hasData && shard.strictReplicaCount() == 0) {
-            return answers;
+            return memberReplies;
         }
-        return answers.stream()
+        return memberReplies.stream()
                 .map(reply -> shard.isUnrelatedShardId(reply.getShardId())
                         ? reply.toBuilder()
                                 .setCaughtUp(false)
@@ -168,21 +169,23 @@ public record Ballot(Shard shard, long epoch, String coordinatorId) {
     /// There is one exception in strict mode. A replica that was made a master may have so many replicas that the
     /// former master cannot have acknowledged any write since then, while that replica may have. In that case all
     /// answers count.
-    private Collection<PromiseReply> eligibleReplies(Collection<PromiseReply> answers, Candidacy candidacy) {
-        var kept = answers.stream()
+    private Collection<PromiseReply> eligibleReplies(Collection<PromiseReply> memberReplies, Candidacy candidacy) {
+        var repliesWithinEpochMax = memberReplies.stream()
                 .filter(reply -> reply.getPosition().getEpoch() <= candidacy.dataEpochMax())
                 .toList();
-        var newer = answers.stream().filter(reply -> !kept.contains(reply)).toList();
-        boolean hasMoved = shard.strictReplicaCount() > 0
-                && countCaughtUpVotes(kept) < shard.votesNeeded()
-                && countCaughtUpVotes(newer) >= shard.votesNeeded();
-        return hasMoved ? answers : kept;
+        var repliesBeyondEpochMax = memberReplies.stream()
+                .filter(reply -> !repliesWithinEpochMax.contains(reply))
+                .toList();
+        boolean hasQuorumOnlyInNewerEpoch = shard.strictReplicaCount() > 0
+                && countCaughtUpVotes(repliesWithinEpochMax) < shard.votesNeeded()
+                && countCaughtUpVotes(repliesBeyondEpochMax) >= shard.votesNeeded();
+        return hasQuorumOnlyInNewerEpoch ? memberReplies : repliesWithinEpochMax;
     }
 
     private List<PromiseReply> repliesOfVoters(Collection<PromiseReply> replies) {
-        var voters = shard.voterIds();
+        var voterIds = shard.voterIds();
         return replies.stream()
-                .filter(reply -> voters.contains(reply.getNodeId()))
+                .filter(reply -> voterIds.contains(reply.getNodeId()))
                 .toList();
     }
 
@@ -219,17 +222,17 @@ public record Ballot(Shard shard, long epoch, String coordinatorId) {
 
     /// Builds the request that promotes the winner.
     ///
-    /// @param appointed the shard after the appointment
-    public LeadRequest.Builder buildPromotionRequest(PromiseReply winner, Shard appointed) {
-        var voters = appointed.voterAgreementRequest();
+    /// @param shardAfterAppointment the shard after the appointment
+    public LeadRequest.Builder buildPromotionRequest(PromiseReply winner, Shard shardAfterAppointment) {
+        var voterAgreement = shardAfterAppointment.voterAgreementRequest();
         return LeadRequest.newBuilder()
                 .setShardId(shard.id())
                 .setEpoch(epoch)
                 .setCoordinator(coordinatorId)
                 .setIncarnation(winner.getIncarnation())
                 .setPosition(winner.getPosition())
-                .setStrictReplicas(voters.getStrictReplicas())
-                .addAllNodes(voters.getNodesList())
-                .setVotersVersion(voters.getVotersVersion());
+                .setStrictReplicas(voterAgreement.getStrictReplicas())
+                .addAllNodes(voterAgreement.getNodesList())
+                .setVotersVersion(voterAgreement.getVotersVersion());
     }
 }

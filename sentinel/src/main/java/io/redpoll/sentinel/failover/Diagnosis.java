@@ -46,21 +46,25 @@ public enum Diagnosis {
 
     /// Added to the limit of `cluster-replica-validity-factor`, as Redis adds its default
     /// `repl-ping-replica-period`.
-    private static final long LINK_DOWN_MS_MIN = 10_000;
+    private static final long LINK_DOWN_BASE_ALLOWANCE_MS = 10_000;
 
     /// What is known about a master.
     ///
-    /// @param silenceMs the time since its last reply
+    /// @param masterSilenceMs the time since its last reply
     /// @param dataEpoch that of its data; older than the shard's if it has failed before its promotion
-    record LastKnown(long silenceMs, long dataEpoch) {}
+    record LastKnown(long masterSilenceMs, long dataEpoch) {}
 
     /// Like [#of(Shard, Function)], without the actions for which the group lacks the authority.
-    static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last, Authority authority) {
-        var diagnosis = of(shard, verdicts, last);
+    static Diagnosis of(
+            Shard shard,
+            Function<NodeEntry, Verdict> verdictOfNode,
+            LastKnown lastKnownMasterState,
+            Authority authority) {
+        var diagnosis = of(shard, verdictOfNode, lastKnownMasterState);
         if (authority == Authority.FULL || diagnosis == HEALTHY || diagnosis == ADOPT) {
             return diagnosis;
         }
-        if (promotedReplica(shard, verdicts).isPresent()) {
+        if (promotedReplica(shard, verdictOfNode).isPresent()) {
             return ADOPT;
         }
         return authority == Authority.NONE || diagnosis == KEEP_MASTER ? UNCLEAR : diagnosis;
@@ -68,43 +72,45 @@ public enum Diagnosis {
 
     /// The replica that is the master of a newer epoch while the master is down or inactive. Always empty in
     /// strict mode, where only an election shows that a node has all acknowledged writes.
-    public static Optional<NodeEntry> promotedReplica(Shard shard, Function<NodeEntry, Verdict> verdicts) {
-        var master = verdicts.apply(shard.master());
-        var seen = master.observation();
+    public static Optional<NodeEntry> promotedReplica(Shard shard, Function<NodeEntry, Verdict> verdictOfNode) {
+        var masterVerdict = verdictOfNode.apply(shard.master());
+        var masterObservation = masterVerdict.freshObservation();
         if (shard.strictReplicaCount() > 0
-                || !(master.isSubjectivelyDown() || (seen != null && activeEpoch(seen.status()) < 0))) {
+                || !(masterVerdict.isSubjectivelyDown()
+                        || (masterObservation != null && epochIfMaster(masterObservation.status()) < 0))) {
             return Optional.empty();
         }
-        ToLongFunction<NodeEntry> epoch = replica -> {
-            var verdict = verdicts.apply(replica);
-            var observation = verdict.observation();
-            return observation == null || verdict.isSubjectivelyDown() ? -1 : activeEpoch(observation.status());
+        ToLongFunction<NodeEntry> activeEpochOfReplica = replica -> {
+            var verdict = verdictOfNode.apply(replica);
+            var observation = verdict.freshObservation();
+            return observation == null || verdict.isSubjectivelyDown() ? -1 : epochIfMaster(observation.status());
         };
         return shard.replicas().stream()
-                .filter(replica -> epoch.applyAsLong(replica) > shard.epoch())
-                .max(Comparator.comparingLong(epoch));
+                .filter(replica -> activeEpochOfReplica.applyAsLong(replica) > shard.epoch())
+                .max(Comparator.comparingLong(activeEpochOfReplica));
     }
 
     /// Decides by what is already known, without asking a node.
-    public static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts) {
-        return of(shard, verdicts, new LastKnown(0, shard.epoch()));
+    public static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdictOfNode) {
+        return of(shard, verdictOfNode, new LastKnown(0, shard.epoch()));
     }
 
-    private static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
-        var master = verdicts.apply(shard.master());
-        if (master.isObjectivelyDown()) {
-            return ofDownMaster(shard, verdicts, last);
+    private static Diagnosis of(
+            Shard shard, Function<NodeEntry, Verdict> verdictOfNode, LastKnown lastKnownMasterState) {
+        var masterVerdict = verdictOfNode.apply(shard.master());
+        if (masterVerdict.isObjectivelyDown()) {
+            return ofDownMaster(shard, verdictOfNode, lastKnownMasterState);
         }
-        var observation = master.observation();
-        if (observation == null || master.isSubjectivelyDown()) {
+        var observation = masterVerdict.freshObservation();
+        if (observation == null || masterVerdict.isSubjectivelyDown()) {
             return UNCLEAR;
         }
-        long masterEpoch = activeEpoch(observation.status());
+        long masterEpoch = epochIfMaster(observation.status());
         boolean hasCompetingMaster = shard.replicas().stream()
-                .map(verdicts)
-                .map(Verdict::observation)
+                .map(verdictOfNode)
+                .map(Verdict::freshObservation)
                 .anyMatch(seen -> seen != null
-                        && (activeEpoch(seen.status()) > shard.epoch()
+                        && (epochIfMaster(seen.status()) > shard.epoch()
                                 || (shard.isStandalone() && dataEpoch(seen.status()) > masterEpoch)));
         if (masterEpoch >= shard.epoch() && !hasCompetingMaster) {
             return masterEpoch > shard.epoch() ? ADOPT : HEALTHY;
@@ -116,39 +122,40 @@ public enum Diagnosis {
             return UNCLEAR; // A replica may have been configured instead of its master: see ReplicaDiscovery.
         }
         boolean haveAllAnswered = shard.replicas().stream()
-                .map(verdicts)
-                .allMatch(verdict -> verdict.observation() != null || verdict.isSubjectivelyDown());
+                .map(verdictOfNode)
+                .allMatch(verdict -> verdict.freshObservation() != null || verdict.isSubjectivelyDown());
         if (!haveAllAnswered) {
             return UNCLEAR;
         }
-        return mayAbsentReplicaBeNewer(shard, verdicts, observation.status()) ? AWAIT_REPLICA : ELECT;
+        return mayAbsentReplicaBeNewer(shard, verdictOfNode, observation.status()) ? AWAIT_REPLICA : ELECT;
     }
 
     private static boolean mayAbsentReplicaBeNewer(
-            Shard shard, Function<NodeEntry, Verdict> verdicts, StatusReply master) {
-        var newer = master.getNewerReplica();
-        if (!newer.isEmpty()
-                && shard.node(newer)
-                        .map(verdicts)
+            Shard shard, Function<NodeEntry, Verdict> verdictOfNode, StatusReply masterStatus) {
+        var newerReplicaId = masterStatus.getNewerReplica();
+        if (!newerReplicaId.isEmpty()
+                && shard.node(newerReplicaId)
+                        .map(verdictOfNode)
                         .filter(Verdict::isSubjectivelyDown)
                         .isPresent()) {
             return true;
         }
-        boolean hasLostData = !master.getCaughtUp() || (master.getMissedMaster() && dataEpoch(master) < shard.epoch());
-        var complete = shard.nodes().stream()
-                .map(verdicts)
-                .map(Verdict::observation)
+        boolean hasLostData = !masterStatus.getCaughtUp()
+                || (masterStatus.getMissedMaster() && dataEpoch(masterStatus) < shard.epoch());
+        var possiblyCompleteStatuses = shard.nodes().stream()
+                .map(verdictOfNode)
+                .map(Verdict::freshObservation)
                 .filter(Objects::nonNull)
                 .map(Observation::status)
                 .filter(Diagnosis::mayHaveAllData)
                 .toList();
         return hasLostData
-                && haveAllMissedWrites(complete, shard.epoch())
-                && shard.replicas().stream().map(verdicts).anyMatch(Verdict::isSubjectivelyDown);
+                && haveAllMissedWrites(possiblyCompleteStatuses, shard.epoch())
+                && shard.replicas().stream().map(verdictOfNode).anyMatch(Verdict::isSubjectivelyDown);
     }
 
     /// What to do if an awaited node has not returned in time. It is this diagnosis if that awaits no node.
-    public Diagnosis afterWaitTimeout() {
+    public Diagnosis diagnosisAfterWaitTimeout() {
         return switch (this) {
             case AWAIT_MASTER -> FAIL_OVER;
             case AWAIT_REPLICA -> ELECT;
@@ -156,65 +163,72 @@ public enum Diagnosis {
         };
     }
 
-    private static Diagnosis ofDownMaster(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
-        var answers = shard.replicas().stream()
-                .map(verdicts)
-                .map(Verdict::observation)
+    private static Diagnosis ofDownMaster(
+            Shard shard, Function<NodeEntry, Verdict> verdictOfNode, LastKnown lastKnownMasterState) {
+        var replicaStatuses = shard.replicas().stream()
+                .map(verdictOfNode)
+                .map(Verdict::freshObservation)
                 .filter(Objects::nonNull)
                 .map(Observation::status)
                 .toList();
-        if (answers.isEmpty()) {
+        if (replicaStatuses.isEmpty()) {
             return UNCLEAR;
         }
-        var eligible = answers.stream()
+        var eligibleStatuses = replicaStatuses.stream()
                 .filter(status -> ReplicaPriority.isEligibleForPromotion(status, shard))
                 .toList();
-        if (eligible.isEmpty()) {
+        if (eligibleStatuses.isEmpty()) {
             return NO_CANDIDATE;
         }
-        var complete = eligible.stream().filter(Diagnosis::mayHaveAllData).toList();
-        var candidates = complete.stream()
-                .filter(status -> !isStale(status, shard, last.silenceMs()))
+        var possiblyCompleteStatuses =
+                eligibleStatuses.stream().filter(Diagnosis::mayHaveAllData).toList();
+        var candidates = possiblyCompleteStatuses.stream()
+                .filter(status -> !isStale(status, shard, lastKnownMasterState.masterSilenceMs()))
                 .toList();
-        if (candidates.isEmpty() && !complete.isEmpty()) {
+        if (candidates.isEmpty() && !possiblyCompleteStatuses.isEmpty()) {
             return STALE_REPLICAS;
         }
-        return haveAllMissedWrites(candidates, Math.min(shard.epoch(), last.dataEpoch())) ? AWAIT_MASTER : FAIL_OVER;
+        return haveAllMissedWrites(candidates, Math.min(shard.epoch(), lastKnownMasterState.dataEpoch()))
+                ? AWAIT_MASTER
+                : FAIL_OVER;
     }
 
-    private static boolean mayHaveAllData(StatusReply node) {
-        return node.getCaughtUp() || node.getInFullSync();
+    private static boolean mayHaveAllData(StatusReply nodeStatus) {
+        return nodeStatus.getCaughtUp() || nodeStatus.getInFullSync();
     }
 
     /// Whether the master of an epoch may have writes that none of these nodes has. A former master does not report
     /// that, because it continues its own epoch after a restart.
-    private static boolean haveAllMissedWrites(List<StatusReply> nodes, long epoch) {
-        return !nodes.isEmpty() && nodes.stream().allMatch(node -> node.getMissedMaster() || dataEpoch(node) < epoch);
+    private static boolean haveAllMissedWrites(List<StatusReply> nodeStatuses, long epoch) {
+        return !nodeStatuses.isEmpty()
+                && nodeStatuses.stream().allMatch(node -> node.getMissedMaster() || dataEpoch(node) < epoch);
     }
 
     /// Whether a replica lost its link too long before the master's last reply. In strict mode, the election itself
     /// makes sure that the winner has all acknowledged writes.
-    private static boolean isStale(StatusReply replica, Shard shard, long silenceMs) {
-        long limitMs = LINK_DOWN_MS_MIN
-                + (long) replica.getValidityFactor() * shard.directives().downAfterMs();
+    private static boolean isStale(StatusReply replicaStatus, Shard shard, long masterSilenceMs) {
+        long linkDownMsMax = LINK_DOWN_BASE_ALLOWANCE_MS
+                + (long) replicaStatus.getValidityFactor() * shard.directives().downAfterMs();
         return shard.strictReplicaCount() == 0
-                && replica.getValidityFactor() > 0
-                && replica.getLinkDownMs() - silenceMs > limitMs;
+                && replicaStatus.getValidityFactor() > 0
+                && replicaStatus.getLinkDownMs() - masterSilenceMs > linkDownMsMax;
     }
 
     /// Whether a shard's master is active, according to this sentinel.
-    public static boolean hasActiveMaster(Shard shard, Verdict master, @Nullable Observation last) {
-        return !master.isSubjectivelyDown() && last != null && activeEpoch(last.status()) >= shard.epoch();
+    public static boolean hasActiveMaster(Shard shard, Verdict masterVerdict, @Nullable Observation lastObservation) {
+        return !masterVerdict.isSubjectivelyDown()
+                && lastObservation != null
+                && epochIfMaster(lastObservation.status()) >= shard.epoch();
     }
 
     /// The epoch in which a node is the active master; -1 if it is not one, or claims an impossible epoch.
-    public static long activeEpoch(StatusReply status) {
+    public static long epochIfMaster(StatusReply status) {
         return status.getRole() == Role.MASTER ? dataEpoch(status) : -1;
     }
 
     /// Whether the last observation of a shard's master shows that it has been promoted.
-    static boolean wasPromoted(Shard shard, @Nullable Observation last) {
-        return last != null && activeEpoch(last.status()) >= shard.epoch();
+    static boolean wasPromoted(Shard shard, @Nullable Observation lastObservation) {
+        return lastObservation != null && epochIfMaster(lastObservation.status()) >= shard.epoch();
     }
 
     /// The epoch of a node's last record; -1 if it is impossible.

@@ -24,34 +24,36 @@ final class EarlyRaftElection {
     private static final long RESIGNATION_INTERVAL_NS_MIN = TimeUnit.MINUTES.toNanos(1);
 
     private final ControlGroup group;
-    private final Health health;
+    private final Health healthMonitor;
     private final Events events;
     private final MonotonicClock clock;
-    private long resignedAtNs;
-    private long lastAttemptTerm = -1;
+    private long lastResignedAtNs;
+    private long lastElectionAttemptTerm = -1;
 
     /// The last term whose leader did not count as crashed. A sentinel that was restarted may be elected before this
     /// one knows that it runs again.
     private long lastTermWithLiveLeader = -1;
 
-    EarlyRaftElection(ControlGroup group, Health health, Events events, MonotonicClock clock) {
+    EarlyRaftElection(ControlGroup group, Health healthMonitor, Events events, MonotonicClock clock) {
         this.group = group;
-        this.health = health;
+        this.healthMonitor = healthMonitor;
         this.events = events;
         this.clock = clock;
-        this.resignedAtNs = clock.nowNs() - RESIGNATION_INTERVAL_NS_MIN;
+        this.lastResignedAtNs = clock.nowNs() - RESIGNATION_INTERVAL_NS_MIN;
     }
 
     /// Called while this sentinel leads. Never blocks.
     void resignIfCutOff() {
-        if (clock.nowNs() - resignedAtNs < RESIGNATION_INTERVAL_NS_MIN) {
+        if (clock.nowNs() - lastResignedAtNs < RESIGNATION_INTERVAL_NS_MIN) {
             return;
         }
-        health.nodeReachableOnlyByOthers().ifPresent(node -> {
-            resignedAtNs = clock.nowNs();
-            var reaching = addresses(health.sentinelsReaching(node));
+        healthMonitor.nodeReachableOnlyByOthers().ifPresent(node -> {
+            lastResignedAtNs = clock.nowNs();
+            var sentinelsReachingNode = addresses(healthMonitor.sentinelsReaching(node));
             replaceLeader(
-                    group.selfAddress(), reaching::contains, "does not reach " + node.getHost() + ":" + node.getPort());
+                    group.selfAddress(),
+                    sentinelsReachingNode::contains,
+                    "does not reach " + node.getHost() + ":" + node.getPort());
         });
     }
 
@@ -59,24 +61,24 @@ final class EarlyRaftElection {
     ///
     /// @return whether a failover waits for the next leader, so that the next call should come soon
     boolean electIfLeaderCrashed() {
-        boolean isUrgent = health.hasCrashedMaster();
+        boolean hasCrashedMaster = healthMonitor.hasCrashedMaster();
         long term = group.term();
         var leader = group.leaderAddress().orElse(null);
         if (leader == null || leader.equals(group.selfAddress())) {
-            return isUrgent;
+            return hasCrashedMaster;
         }
-        var crashed = addresses(health.crashedSentinels());
-        if (!crashed.contains(leader)) {
+        var crashedSentinels = addresses(healthMonitor.crashedSentinels());
+        if (!crashedSentinels.contains(leader)) {
             lastTermWithLiveLeader = term;
             return false;
         }
-        if ((isUrgent || term == lastTermWithLiveLeader)
-                && term != lastAttemptTerm
-                && isSelfFirstRunningMember(crashed)) {
-            lastAttemptTerm = term;
+        if ((hasCrashedMaster || term == lastTermWithLiveLeader)
+                && term != lastElectionAttemptTerm
+                && isSelfFirstRunningMember(crashedSentinels)) {
+            lastElectionAttemptTerm = term;
             replaceLeader(leader, _ -> true, "has crashed");
         }
-        return isUrgent;
+        return hasCrashedMaster;
     }
 
     private static List<HostAndPort> addresses(List<SentinelEntry> sentinels) {
@@ -85,21 +87,21 @@ final class EarlyRaftElection {
                 .toList();
     }
 
-    private boolean isSelfFirstRunningMember(List<HostAndPort> crashed) {
+    private boolean isSelfFirstRunningMember(List<HostAndPort> crashedSentinels) {
         return group.memberAddresses().stream()
-                .filter(member -> !crashed.contains(member))
+                .filter(member -> !crashedSentinels.contains(member))
                 .limit(1)
                 .anyMatch(group.selfAddress()::equals);
     }
 
-    private void replaceLeader(HostAndPort leader, Predicate<HostAndPort> isSuitable, String reason) {
+    private void replaceLeader(HostAndPort leader, Predicate<HostAndPort> isSuitableSuccessor, String reason) {
         Thread.ofVirtual().name("election").start(() -> {
             try {
-                group.startElection(leader, isSuitable)
+                group.startElection(leader, isSuitableSuccessor)
                         .ifPresent(candidate -> events.logNotice(
                                 "the sentinels' leader " + leader + " " + reason + ", electing " + candidate));
-            } catch (IOException closing) {
-                events.logNotice("cannot start an election: " + closing.getMessage());
+            } catch (IOException electionFailure) {
+                events.logNotice("cannot start an election: " + electionFailure.getMessage());
             }
         });
     }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class Election {
     public static final long TICK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final int ATTEMPTS_MAX = 3;
+    private static final int PROMISE_ROUNDS_MAX = 3;
 
     /// What the coordinator knows. No method waits.
     public interface Coordinator {
@@ -53,9 +53,9 @@ public final class Election {
 
         /// When all write leases of a shard's former masters have expired. Called after the appointment.
         ///
-        /// @param before the shard before the appointment
-        /// @param renewedAtNs when the new master last renewed a lease as a replica
-        long leaseExpiryNs(Shard before, long renewedAtNs);
+        /// @param shardBeforeAppointment the shard before the appointment
+        /// @param leaseRenewedAtNs when the new master last renewed a lease as a replica
+        long leaseExpiryNs(Shard shardBeforeAppointment, long leaseRenewedAtNs);
 
         LeaseTerms leaseTerms(Shard shard, String masterId);
 
@@ -106,16 +106,16 @@ public final class Election {
     private final Ballot.Candidacy candidacy;
 
     private Phase phase = Phase.PROMISING;
-    private int attempts;
+    private int promiseRoundCount;
     private Ballot ballot;
     private Promises promiseRound;
-    private List<PromiseReply> replies = List.of();
-    private PromiseReply winner = PromiseReply.getDefaultInstance();
+    private List<PromiseReply> promiseReplies = List.of();
+    private PromiseReply winnerPromise = PromiseReply.getDefaultInstance();
 
     /// The shard after the appointment.
     private Shard shardAfterAppointment;
 
-    private long leaseExpiryNs;
+    private long formerLeasesExpiryNs;
     private @Nullable Result result;
 
     /// Begins the election.
@@ -148,7 +148,7 @@ public final class Election {
     }
 
     private Promises askForPromises() {
-        attempts++;
+        promiseRoundCount++;
         events.publish("+new-epoch", ballot.epoch() + " " + ballot.shard().name());
         return new Promises(ballot, candidacy, coordinator, transport, events, clock);
     }
@@ -175,22 +175,22 @@ public final class Election {
         }
         if (phase == Phase.FENCING
                 && (candidacy.isForced()
-                        || clock.nowNs() - leaseExpiryNs >= 0
+                        || clock.nowNs() - formerLeasesExpiryNs >= 0
                         || promiseRound.haveAllPossibleMastersStopped())) {
             promoteWinner();
         }
         if (phase == Phase.FENCING) {
-            promiseRound.askReturnedMasters();
+            promiseRound.askReachablePossibleMasters();
         }
     }
 
     private void evaluatePromises() {
-        replies = promiseRound.replies();
-        long nextEpoch = ballot.nextEpoch(replies);
-        if (nextEpoch == 0) {
+        promiseReplies = promiseRound.replies();
+        long retryEpoch = ballot.retryEpochOrZero(promiseReplies);
+        if (retryEpoch == 0) {
             proposeAppointment();
-        } else if (attempts < ATTEMPTS_MAX) {
-            ballot = new Ballot(ballot.shard(), nextEpoch, ballot.coordinatorId());
+        } else if (promiseRoundCount < PROMISE_ROUNDS_MAX) {
+            ballot = new Ballot(ballot.shard(), retryEpoch, ballot.coordinatorId());
             promiseRound = askForPromises();
         } else {
             fail("another coordinator runs an election of this shard at the same time");
@@ -198,50 +198,52 @@ public final class Election {
     }
 
     private void proposeAppointment() {
-        var outcome = ballot.countVotes(replies, candidacy);
+        var outcome = ballot.countVotes(promiseReplies, candidacy);
         if (outcome.winner() == null) {
             fail(outcome.failureReason());
             return;
         }
-        winner = outcome.winner();
+        winnerPromise = outcome.winner();
         if (!winnerNode().equals(ballot.shard().master())) {
             events.publish("+selected-slave", ballot.shard(), winnerNode());
         }
-        long renewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winner.getMasterSilenceMs());
+        long leaseRenewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winnerPromise.getMasterSilenceMs());
         phase = Phase.REQUESTING;
         transport.propose(
-                ballot.buildAppointmentEntry(winner), appointment -> onAppointmentOutcome(appointment, renewedAtNs));
+                ballot.buildAppointmentEntry(winnerPromise),
+                appointment -> onAppointmentOutcome(appointment, leaseRenewedAtNs));
     }
 
     private NodeEntry winnerNode() {
-        return ballot.shard().node(winner.getNodeId()).orElseThrow();
+        return ballot.shard().node(winnerPromise.getNodeId()).orElseThrow();
     }
 
-    private void onAppointmentOutcome(ControlOutcome appointment, long renewedAtNs) {
-        var before = ballot.shard();
-        shardAfterAppointment = coordinator.state().shard(before.name()).orElse(before);
-        if (appointment.getAccepted()) {
+    private void onAppointmentOutcome(ControlOutcome appointmentOutcome, long leaseRenewedAtNs) {
+        var shardBeforeAppointment = ballot.shard();
+        shardAfterAppointment =
+                coordinator.state().shard(shardBeforeAppointment.name()).orElse(shardBeforeAppointment);
+        if (appointmentOutcome.getAccepted()) {
             promiseRound.askRemainingNodes();
-            leaseExpiryNs = coordinator.leaseExpiryNs(before, renewedAtNs);
+            formerLeasesExpiryNs = coordinator.leaseExpiryNs(shardBeforeAppointment, leaseRenewedAtNs);
             phase = Phase.FENCING;
-        } else if (shardAfterAppointment.epoch() == before.epoch()
+        } else if (shardAfterAppointment.epoch() == shardBeforeAppointment.epoch()
                 && shardAfterAppointment.entry().getVotersVersion()
-                        != before.entry().getVotersVersion()) {
+                        != shardBeforeAppointment.entry().getVotersVersion()) {
             // The promises still hold, and may be enough for the new voters, too.
             ballot = new Ballot(shardAfterAppointment, ballot.epoch(), ballot.coordinatorId());
             proposeAppointment();
         } else {
-            fail("the group refused the new master: " + appointment.getReason());
+            fail("the group refused the new master: " + appointmentOutcome.getReason());
         }
     }
 
     private void promoteWinner() {
-        var id = winner.getNodeId();
-        var request = ballot.buildPromotionRequest(winner, shardAfterAppointment)
-                .setLeaseTerms(coordinator.leaseTerms(shardAfterAppointment, id));
+        var winnerId = winnerPromise.getNodeId();
+        var request = ballot.buildPromotionRequest(winnerPromise, shardAfterAppointment)
+                .setLeaseTerms(coordinator.leaseTerms(shardAfterAppointment, winnerId));
         if (shardAfterAppointment.epoch() == ballot.epoch()
-                && coordinator.tryGrantFirstLease(shardAfterAppointment, id)) {
-            request.setLease(winner.getLease());
+                && coordinator.tryGrantFirstLease(shardAfterAppointment, winnerId)) {
+            request.setLease(winnerPromise.getLease());
         }
         if (!shardAfterAppointment.isStandalone()) {
             request.setMap(coordinator.state().map());
@@ -256,16 +258,16 @@ public final class Election {
             fail("not led: " + reply.getReason());
             return;
         }
-        var replicas = replies.stream()
+        var promisingReplicas = promiseReplies.stream()
                 .filter(PromiseReply::getGranted)
                 .flatMap(granted -> ballot.shard().node(granted.getNodeId()).stream())
                 .filter(node -> !node.equals(winnerNode()))
                 .toList();
-        var installed =
+        var installedChange =
                 Installed.newBuilder().setShard(shardAfterAppointment.name()).setEpoch(ballot.epoch());
         transport.propose(
-                ControlEntry.newBuilder().setInstalled(installed),
-                _ -> finish(new Result(winnerNode(), ballot.epoch(), replicas, "")));
+                ControlEntry.newBuilder().setInstalled(installedChange),
+                _ -> finish(new Result(winnerNode(), ballot.epoch(), promisingReplicas, "")));
     }
 
     private void fail(String reason) {

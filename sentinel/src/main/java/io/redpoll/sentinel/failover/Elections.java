@@ -37,12 +37,12 @@ import org.jspecify.annotations.Nullable;
 /// thread.
 final class Elections implements Election.Coordinator {
     private static final int PROMOTE_TIMEOUT_MS = 3_000;
-    private static final int SMALL_SHARD_BYTES = 1 << 10;
+    private static final int SHARD_SIZE_SLACK_BYTES = 1 << 10;
 
     private final ControlGroup group;
     private final RpcChannels channels;
-    private final Health health;
-    private final LeaseGrants leases;
+    private final Health healthMonitor;
+    private final LeaseGrants leaseGrants;
     private final Events events;
     private final MonotonicClock clock;
     private final String coordinatorId;
@@ -54,15 +54,15 @@ final class Elections implements Election.Coordinator {
     Elections(
             ControlGroup group,
             RpcChannels channels,
-            Health health,
-            LeaseGrants leases,
+            Health healthMonitor,
+            LeaseGrants leaseGrants,
             Events events,
             MonotonicClock clock,
             String coordinatorId) {
         this.group = group;
         this.channels = channels;
-        this.health = health;
-        this.leases = leases;
+        this.healthMonitor = healthMonitor;
+        this.leaseGrants = leaseGrants;
         this.events = events;
         this.clock = clock;
         this.coordinatorId = coordinatorId;
@@ -73,23 +73,23 @@ final class Elections implements Election.Coordinator {
     ///
     /// @throws IOException if the group did not answer
     void requireMajority() throws IOException {
-        leases.requireMajority();
+        leaseGrants.requireMajority();
     }
 
     /// Why the nodes that answer could not replace a silent master, by their last status; empty if they could.
     Optional<String> reasonFailoverWouldFail(Shard shard) {
-        if (!leases.masterStopsWritesIfIsolated(shard)) {
+        if (!leaseGrants.masterStopsWritesIfIsolated(shard)) {
             return Optional.of("its master is silent, and in a cluster of two nodes it may still accept writes;"
                     + " cluster-cli failover --force NODE makes the replica lead");
         }
-        var expected = shard.nodes().stream()
-                .map(node -> health.verdictFor(node, shard))
+        var expectedPromises = shard.nodes().stream()
+                .map(node -> healthMonitor.verdictFor(node, shard))
                 .filter(verdict -> !verdict.isSubjectivelyDown())
-                .flatMap(verdict -> Stream.ofNullable(verdict.observation()))
+                .flatMap(verdict -> Stream.ofNullable(verdict.freshObservation()))
                 .map(observation -> expectedPromise(observation.status()))
                 .toList();
         var outcome = Ballot.forSentinel(coordinatorId, shard, shard.epoch() + 1)
-                .countVotes(expected, Ballot.Candidacy.ANY_NODE);
+                .countVotes(expectedPromises, Ballot.Candidacy.ANY_NODE);
         return outcome.winner() == null ? Optional.of(outcome.failureReason()) : Optional.empty();
     }
 
@@ -109,33 +109,36 @@ final class Elections implements Election.Coordinator {
     ///
     /// @throws IOException if the group did not answer
     Election.Result runElection(Shard shard, Ballot.Candidacy candidacy) throws IOException {
-        var requests = new Requests();
-        var election = new Election(this, requests, events, clock, shard, candidacy);
+        var transport = new Requests();
+        var election = new Election(this, transport, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
             if (group.isClosed()) {
                 throw new IOException("this sentinel is shutting down");
             }
-            var now = group.state().shard(shard.name()).orElse(null);
-            if (now == null || isObsolete(shard, election.retainedShardVersions(), election.epoch(), now)) {
+            var currentShard = group.state().shard(shard.name()).orElse(null);
+            if (currentShard == null
+                    || isElectionObsolete(shard, election.retainedShardVersions(), election.epoch(), currentShard)) {
                 throw new IOException("the master was removed or has changed during the election");
             }
-            requests.deliverNextReply();
+            transport.runNextCallbackOrWait();
         }
         return Objects.requireNonNull(election.result());
     }
 
     /// Whether to give up an election. A master can claim a lease of weeks, so elections would pile up, each with
     /// nodes that no longer count towards the limits of the state.
-    static boolean isObsolete(Shard atStart, List<Shard> retainedVersions, long electionEpoch, Shard current) {
-        return current.epoch() < atStart.epoch()
-                || current.epoch() > electionEpoch
-                || isMuchLargerThanCurrent(atStart, current)
-                || retainedVersions.stream().anyMatch(later -> isMuchLargerThanCurrent(later, current));
+    static boolean isElectionObsolete(
+            Shard shardAtStart, List<Shard> retainedVersions, long electionEpoch, Shard currentShard) {
+        return currentShard.epoch() < shardAtStart.epoch()
+                || currentShard.epoch() > electionEpoch
+                || isMuchLargerThanCurrent(shardAtStart, currentShard)
+                || retainedVersions.stream().anyMatch(later -> isMuchLargerThanCurrent(later, currentShard));
     }
 
-    static boolean isMuchLargerThanCurrent(Shard retained, Shard current) {
-        return retained.nodes().size() > 2 * current.nodes().size() + 1
-                || retained.entry().getSerializedSize() > 2 * current.entry().getSerializedSize() + SMALL_SHARD_BYTES;
+    static boolean isMuchLargerThanCurrent(Shard retainedShard, Shard currentShard) {
+        return retainedShard.nodes().size() > 2 * currentShard.nodes().size() + 1
+                || retainedShard.entry().getSerializedSize()
+                        > 2 * currentShard.entry().getSerializedSize() + SHARD_SIZE_SLACK_BYTES;
     }
 
     @Override
@@ -150,32 +153,32 @@ final class Elections implements Election.Coordinator {
 
     @Override
     public boolean isDown(NodeEntry node, Shard shard) {
-        return health.verdictFor(node, shard).isSubjectivelyDown();
+        return healthMonitor.verdictFor(node, shard).isSubjectivelyDown();
     }
 
     @Override
     public boolean hasCrashed(NodeEntry node) {
-        return health.hasCrashed(node);
+        return healthMonitor.hasCrashed(node);
     }
 
     @Override
     public @Nullable Observation lastObservation(NodeEntry node) {
-        return health.lastObservation(node);
+        return healthMonitor.lastObservation(node);
     }
 
     @Override
-    public long leaseExpiryNs(Shard before, long renewedAtNs) {
-        return leases.formerLeasesExpiryNs(before, renewedAtNs);
+    public long leaseExpiryNs(Shard shardBeforeAppointment, long renewedAtNs) {
+        return leaseGrants.formerLeasesExpiryNs(shardBeforeAppointment, renewedAtNs);
     }
 
     @Override
     public LeaseTerms leaseTerms(Shard shard, String masterId) {
-        return leases.termsOfMaster(shard, masterId);
+        return leaseGrants.termsOfMaster(shard, masterId);
     }
 
     @Override
     public boolean tryGrantFirstLease(Shard shard, String masterId) {
-        return leases.grantAfterCommit(shard.name(), masterId);
+        return leaseGrants.tryGrantAfterCommit(shard.name(), masterId);
     }
 
     @FunctionalInterface
@@ -189,13 +192,13 @@ final class Elections implements Election.Coordinator {
         private final Queue<Step> pendingCallbacks = new ConcurrentLinkedQueue<>();
 
         /// Passes on the next reply, if there is one within a tick.
-        void deliverNextReply() throws IOException {
+        void runNextCallbackOrWait() throws IOException {
             if (pendingCallbacks.isEmpty()) {
                 clock.parkNs(this, Election.TICK_INTERVAL_NS);
             }
-            var next = pendingCallbacks.poll();
-            if (next != null) {
-                next.run();
+            var nextCallback = pendingCallbacks.poll();
+            if (nextCallback != null) {
+                nextCallback.run();
             }
         }
 
@@ -206,22 +209,22 @@ final class Elections implements Election.Coordinator {
                 PromiseRequest request,
                 int timeoutMs,
                 Consumer<@Nullable PromiseReply> callback) {
-            var recipient = List.of(shard.name(), node.getId(), node.getHost() + ":" + node.getPort());
+            var recipientKey = List.of(shard.name(), node.getId(), node.getHost() + ":" + node.getPort());
             var call = Context.ROOT.withCancellation();
-            var outdated = pendingPromiseCalls.put(recipient, call);
-            if (outdated != null) {
-                outdated.close();
+            var supersededCall = pendingPromiseCalls.put(recipientKey, call);
+            if (supersededCall != null) {
+                supersededCall.close();
             }
             Thread.ofVirtual().name("promise of " + node.getId()).start(call.wrap(() -> {
-                Step step = () -> callback.accept(null);
+                Step resultCallback = () -> callback.accept(null);
                 try {
-                    var reply = channels.nodeStub(shard, node, timeoutMs).promise(request);
-                    step = () -> callback.accept(reply);
+                    var reply = channels.shardNodeStub(shard, node, timeoutMs).promise(request);
+                    resultCallback = () -> callback.accept(reply);
                 } catch (StatusRuntimeException unanswered) {
                     // The election does without this node, or fails.
                 } finally {
-                    pendingPromiseCalls.remove(recipient, call);
-                    pendingCallbacks.add(step);
+                    pendingPromiseCalls.remove(recipientKey, call);
+                    pendingCallbacks.add(resultCallback);
                     LockSupport.unpark(electionThread);
                 }
             }));
@@ -234,7 +237,7 @@ final class Elections implements Election.Coordinator {
 
         private LeadReply sendPromotionRequest(Shard shard, NodeEntry node, LeadRequest request) {
             try {
-                return channels.nodeStub(shard, node, PROMOTE_TIMEOUT_MS).lead(request);
+                return channels.shardNodeStub(shard, node, PROMOTE_TIMEOUT_MS).lead(request);
             } catch (StatusRuntimeException unanswered) {
                 return LeadReply.newBuilder()
                         .setReason(PeerErrors.describe(unanswered))

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 /// complete data.
 ///
 /// @param successor the new master; null if there is none
-/// @param explanation describes which writes may be lost or, if there is no successor, why there is none
-record ForcedMasterSelection(@Nullable NodeEntry successor, String explanation) {
-    /// @param answers replies of the shard's nodes, by id, without nodes that do not answer
+/// @param refusalOrDataLossWarning describes which writes may be lost or, if there is no successor, why there is none
+record ForcedMasterSelection(@Nullable NodeEntry successor, String refusalOrDataLossWarning) {
+    /// @param statusByNodeId replies of the shard's nodes, by id, without nodes that do not answer
     /// @param requestedNodeId id of the requested node; null for the best one except the master
     static ForcedMasterSelection choose(
-            Shard shard, Map<String, StatusReply> answers, @Nullable String requestedNodeId) {
-        var best = answers.values().stream()
+            Shard shard, Map<String, StatusReply> statusByNodeId, @Nullable String requestedNodeId) {
+        var bestStatus = statusByNodeId.values().stream()
                 .filter(status -> requestedNodeId != null
                         || !status.getNodeId().equals(shard.master().getId()))
                 .max(Comparator.<StatusReply, Boolean>comparing(
@@ -31,48 +31,51 @@ record ForcedMasterSelection(@Nullable NodeEntry successor, String explanation) 
                         .thenComparing(status -> status.getKeys() > 0)
                         .thenComparing(StatusReply::getPosition, MasterSelection.BY_POSITION)
                         .thenComparingInt(status -> ReplicaPriority.preferenceRank(ReplicaPriority.of(status))));
-        var id = requestedNodeId == null ? best.map(StatusReply::getNodeId).orElse("") : requestedNodeId;
-        var successor = shard.node(id);
-        var status = answers.get(id);
+        var successorId =
+                requestedNodeId == null ? bestStatus.map(StatusReply::getNodeId).orElse("") : requestedNodeId;
+        var successor = shard.node(successorId);
+        var status = statusByNodeId.get(successorId);
         if (successor.isEmpty() || status == null) {
             return new ForcedMasterSelection(
                     null,
                     successor.map(node -> address(node) + " does not answer").orElse("no replica answers"));
         }
-        var objection = refusalReason(successor.get(), status, best.orElse(status));
-        return objection
-                .map(reason -> new ForcedMasterSelection(null, reason))
-                .orElseGet(
-                        () -> new ForcedMasterSelection(successor.get(), describeLostWrites(shard, answers, status)));
+        var refusal = refusalReason(successor.get(), status, bestStatus.orElse(status));
+        return refusal.map(reason -> new ForcedMasterSelection(null, reason))
+                .orElseGet(() ->
+                        new ForcedMasterSelection(successor.get(), describeLostWrites(shard, statusByNodeId, status)));
     }
 
-    private static Optional<String> refusalReason(NodeEntry node, StatusReply status, StatusReply best) {
-        var other = best.getHost() + ":" + best.getPort();
-        if (best.getCaughtUp() && !status.getCaughtUp()) {
-            return Optional.of(address(node) + " does not have all data of the shard, and " + other + " has");
+    private static Optional<String> refusalReason(NodeEntry node, StatusReply status, StatusReply bestStatus) {
+        var bestNodeAddress = bestStatus.getHost() + ":" + bestStatus.getPort();
+        if (bestStatus.getCaughtUp() && !status.getCaughtUp()) {
+            return Optional.of(address(node) + " does not have all data of the shard, and " + bestNodeAddress + " has");
         }
-        if (best.getKeys() > 0 && status.getKeys() == 0 && !status.getCaughtUp()) {
-            return Optional.of(address(node) + " is empty, and " + other + " has " + best.getKeys() + " keys");
+        if (bestStatus.getKeys() > 0 && status.getKeys() == 0 && !status.getCaughtUp()) {
+            return Optional.of(
+                    address(node) + " is empty, and " + bestNodeAddress + " has " + bestStatus.getKeys() + " keys");
         }
         return Optional.empty();
     }
 
-    private static String describeLostWrites(Shard shard, Map<String, StatusReply> answers, StatusReply chosen) {
-        var losses = new ArrayList<String>();
-        if (!chosen.getCaughtUp()) {
-            losses.add("the data of " + chosen.getHost() + ":" + chosen.getPort()
+    private static String describeLostWrites(
+            Shard shard, Map<String, StatusReply> statusByNodeId, StatusReply chosenStatus) {
+        var lossDescriptions = new ArrayList<String>();
+        if (!chosenStatus.getCaughtUp()) {
+            lossDescriptions.add("the data of " + chosenStatus.getHost() + ":" + chosenStatus.getPort()
                     + " is that of its last snapshot; later writes are lost");
         }
         for (var node : shard.nodes()) {
-            var status = answers.get(node.getId());
+            var status = statusByNodeId.get(node.getId());
             if (status == null) {
-                losses.add("writes that only " + address(node) + " has are lost, and it does not answer");
-            } else if (MasterSelection.BY_POSITION.compare(status.getPosition(), chosen.getPosition()) > 0) {
-                losses.add("writes that only " + address(node) + " has are lost: its journal reaches further, to "
-                        + describePosition(status) + " instead of " + describePosition(chosen));
+                lossDescriptions.add("writes that only " + address(node) + " has are lost, and it does not answer");
+            } else if (MasterSelection.BY_POSITION.compare(status.getPosition(), chosenStatus.getPosition()) > 0) {
+                lossDescriptions.add(
+                        "writes that only " + address(node) + " has are lost: its journal reaches further, to "
+                                + describePosition(status) + " instead of " + describePosition(chosenStatus));
             }
         }
-        return String.join("; ", losses);
+        return String.join("; ", lossDescriptions);
     }
 
     private static String describePosition(StatusReply status) {

@@ -43,7 +43,7 @@ final class HandOver {
     /// `replica-priority` decides only among replicas that are at most this many bytes behind the best one.
     private static final long CANDIDATE_LAG_BYTES_MAX = 1 << 20;
 
-    private final Supplier<ControlState> state;
+    private final Supplier<ControlState> currentState;
     private final RpcChannels channels;
     private final HandOverRequest request;
     private final MonotonicClock clock;
@@ -52,8 +52,8 @@ final class HandOver {
     private String failureReason = "";
     private String dataLossWarning = "";
 
-    HandOver(Supplier<ControlState> state, RpcChannels channels, HandOverRequest request, MonotonicClock clock) {
-        this.state = state;
+    HandOver(Supplier<ControlState> currentState, RpcChannels channels, HandOverRequest request, MonotonicClock clock) {
+        this.currentState = currentState;
         this.channels = channels;
         this.request = request;
         this.clock = clock;
@@ -70,7 +70,7 @@ final class HandOver {
     /// promotion.
     private boolean isActiveMaster(Shard shard, NodeEntry master, long epoch) {
         return fetchStatus(shard, master)
-                .filter(status -> Diagnosis.activeEpoch(status) >= epoch)
+                .filter(status -> Diagnosis.epochIfMaster(status) >= epoch)
                 .isPresent();
     }
 
@@ -78,9 +78,9 @@ final class HandOver {
         return request.getGoal() == HandOverGoal.TO_LEAD;
     }
 
-    boolean tryPrepareSuccessor(Shard shard) {
+    boolean tryChooseAndSyncSuccessor(Shard shard) {
         if (request.getForce()) {
-            return tryPrepareForcedSuccessor(shard);
+            return tryChooseForcedSuccessor(shard);
         }
         if (shard.isStandalone() && hasDivergedReplica(shard)) {
             failureReason = "NOGOODSLAVE a replica has other data after a manual REPLICAOF, try again";
@@ -97,16 +97,16 @@ final class HandOver {
         }
         ensureFollowsMaster(shard, successor);
         try {
-            var pause = channels.nodeStub(shard, shard.master(), REPLY_TIMEOUT_MS)
+            var pauseReply = channels.shardNodeStub(shard, shard.master(), REPLY_TIMEOUT_MS)
                     .pause(PauseRequest.newBuilder()
                             .setEpoch(shard.epoch())
                             .setMilliseconds(WRITE_PAUSE_MS)
                             .build());
-            if (!pause.getPaused()) {
-                failureReason = "the master does not pause: " + pause.getReason();
+            if (!pauseReply.getPaused()) {
+                failureReason = "the master does not pause: " + pauseReply.getReason();
                 return false;
             }
-            return awaitCatchUp(shard, successor, pause.getPosition());
+            return awaitCatchUp(shard, successor, pauseReply.getPosition());
         } catch (StatusRuntimeException unanswered) {
             failureReason = "the master does not answer: " + PeerErrors.describe(unanswered);
             return false;
@@ -126,7 +126,7 @@ final class HandOver {
                 .filter(status -> ReplicaReconfiguration.followsMaster(status, shard))
                 .isEmpty()) {
             try {
-                var ignored = channels.nodeStub(shard, replica, REPLY_TIMEOUT_MS)
+                var ignored = channels.shardNodeStub(shard, replica, REPLY_TIMEOUT_MS)
                         .follow(ReplicaReconfiguration.followRequest(shard));
             } catch (StatusRuntimeException unanswered) {
                 // It may follow nevertheless. If not, it does not catch up, which is reported.
@@ -134,24 +134,25 @@ final class HandOver {
         }
     }
 
-    private boolean tryPrepareForcedSuccessor(Shard shard) {
-        var answers = fetchStatuses(shard, shard.nodes().stream());
-        var choice = ForcedMasterSelection.choose(shard, answers, isPromotionRequest() ? request.getNodeId() : null);
+    private boolean tryChooseForcedSuccessor(Shard shard) {
+        var statusByNodeId = fetchStatuses(shard, shard.nodes().stream());
+        var choice =
+                ForcedMasterSelection.choose(shard, statusByNodeId, isPromotionRequest() ? request.getNodeId() : null);
         successor = choice.successor();
         if (successor == null) {
-            failureReason = choice.explanation();
+            failureReason = choice.refusalOrDataLossWarning();
             return false;
         }
-        dataLossWarning = choice.explanation();
+        dataLossWarning = choice.refusalOrDataLossWarning();
         return true;
     }
 
     /// Chooses the successor. Asks the replicas again, because one that was down may have started since the last
     /// heartbeat.
     private Optional<NodeEntry> chooseSuccessor(Shard shard) {
-        var asked = shard.replicas().stream()
+        var eligibleReplicas = shard.replicas().stream()
                 .filter(replica -> !isPromotionRequest() || replica.getId().equals(request.getNodeId()));
-        var candidates = fetchStatuses(shard, asked).values().stream()
+        var candidates = fetchStatuses(shard, eligibleReplicas).values().stream()
                 .filter(StatusReply::getCaughtUp)
                 .filter(status -> !shard.isUnrelatedShardId(status.getShardId()))
                 .filter(status -> isPromotionRequest() || ReplicaPriority.isEligibleForPromotion(status, shard))
@@ -163,32 +164,34 @@ final class HandOver {
     /// could not confirm any write in strict mode. The priority decides only among replicas that can catch up while
     /// the master pauses.
     static Optional<StatusReply> bestCandidate(Collection<StatusReply> candidates) {
-        long furthest = candidates.stream()
+        long highestOffset = candidates.stream()
                 .mapToLong(status -> status.getPosition().getOffset())
                 .max()
                 .orElse(0);
         return candidates.stream()
                 .max(Comparator.<StatusReply, Boolean>comparing(status -> status.getDurableOffset() > 0)
-                        .thenComparing(status -> furthest - status.getPosition().getOffset() <= CANDIDATE_LAG_BYTES_MAX)
+                        .thenComparing(
+                                status -> highestOffset - status.getPosition().getOffset() <= CANDIDATE_LAG_BYTES_MAX)
                         .thenComparingInt(status -> ReplicaPriority.preferenceRank(ReplicaPriority.of(status)))
                         .thenComparingLong(status -> status.getPosition().getOffset()));
     }
 
     /// The replies by id, in the order of the nodes. Asks all at once, because a failover waits for this hand-over.
     private Map<String, StatusReply> fetchStatuses(Shard shard, Stream<NodeEntry> nodes) {
-        var calls = nodes.map(node -> CompletableFuture.supplyAsync(
+        var statusFutures = nodes.map(node -> CompletableFuture.supplyAsync(
                         () -> fetchStatus(shard, node)
                                 .filter(status -> status.getNodeId().equals(node.getId())),
                         Thread::startVirtualThread))
                 .toList();
-        var replies = new LinkedHashMap<String, StatusReply>();
-        calls.forEach(call -> call.join().ifPresent(status -> replies.put(status.getNodeId(), status)));
-        return replies;
+        var statusByNodeId = new LinkedHashMap<String, StatusReply>();
+        statusFutures.forEach(call -> call.join().ifPresent(status -> statusByNodeId.put(status.getNodeId(), status)));
+        return statusByNodeId;
     }
 
     /// Asks no node of a shard that was removed or has shrunk, because it does not count towards the limits any more.
     private Optional<StatusReply> fetchStatus(Shard shard, NodeEntry node) {
-        if (state.get()
+        if (currentState
+                .get()
                 .shard(shard.name())
                 .filter(now -> !Elections.isMuchLargerThanCurrent(shard, now))
                 .isEmpty()) {
@@ -196,27 +199,28 @@ final class HandOver {
         }
         try {
             return Optional.of(
-                    channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()));
+                    channels.shardNodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()));
         } catch (StatusRuntimeException unanswered) {
             return Optional.empty();
         }
     }
 
     private long countCaughtUpVoters(Shard shard) {
-        var voters = shard.voterIds();
-        return fetchStatuses(shard, shard.nodes().stream().filter(node -> voters.contains(node.getId())))
+        var voterIds = shard.voterIds();
+        return fetchStatuses(shard, shard.nodes().stream().filter(node -> voterIds.contains(node.getId())))
                 .values()
                 .stream()
                 .filter(StatusReply::getCaughtUp)
                 .count();
     }
 
-    private boolean awaitCatchUp(Shard shard, NodeEntry node, Position position) {
-        long deadline = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(CATCH_UP_TIMEOUT_MS);
+    private boolean awaitCatchUp(Shard shard, NodeEntry node, Position targetPosition) {
+        long deadlineNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(CATCH_UP_TIMEOUT_MS);
         long missingBytes = Long.MAX_VALUE;
-        while (clock.nowNs() - deadline < 0) {
-            var status = channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
-            missingBytes = position.getOffset() - status.getPosition().getOffset();
+        while (clock.nowNs() - deadlineNs < 0) {
+            var status =
+                    channels.shardNodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
+            missingBytes = targetPosition.getOffset() - status.getPosition().getOffset();
             if (missingBytes <= 0) {
                 return true;
             }

@@ -28,10 +28,10 @@ import java.util.concurrent.locks.ReentrantLock;
 /// and all leases of earlier leaders were requested before this sentinel began to lead. Safe for any thread.
 final class LeaseGrants implements Leases {
     /// A shorter lease could not be renewed in time.
-    private static final int DURATION_MS_MIN = 500;
+    private static final int LEASE_DURATION_MS_MIN = 500;
 
     /// A node may lie about its lease, and an operator who shortens a long timeout must get a failover.
-    private static final int REPORTED_DURATION_MS_MAX = 60_000;
+    private static final int REPORTED_LEASE_MS_MAX = 60_000;
 
     // The terms list the other nodes of the shard, so its replicas get them only if it is small.
     private static final int REPLICA_TERMS_NODES_MAX = 100;
@@ -40,12 +40,12 @@ final class LeaseGrants implements Leases {
     private static final long NO_RAFT_TERM = -1;
 
     private final ControlGroup group;
-    private final Health health;
+    private final Health healthMonitor;
     private final Events events;
     private final MonotonicClock clock;
 
     /// The ids of the nodes whose request waits for a commit.
-    private final Set<String> nodesAwaitingCommit = ConcurrentHashMap.newKeySet();
+    private final Set<String> nodeIdsAwaitingGrantCommit = ConcurrentHashMap.newKeySet();
 
     /// The ids of the masters whose `cluster-node-timeout` the log has called overridden.
     private final Set<String> mastersWarnedOfTimeoutOverride = ConcurrentHashMap.newKeySet();
@@ -67,9 +67,9 @@ final class LeaseGrants implements Leases {
     @GuardedBy("this")
     private long lastUntrackedGrantAtNs;
 
-    LeaseGrants(ControlGroup group, Health health, Events events, MonotonicClock clock) {
+    LeaseGrants(ControlGroup group, Health healthMonitor, Events events, MonotonicClock clock) {
         this.group = group;
-        this.health = health;
+        this.healthMonitor = healthMonitor;
         this.events = events;
         this.clock = clock;
         this.lastCommitStartedAtNs = clock.nowNs();
@@ -78,14 +78,14 @@ final class LeaseGrants implements Leases {
     /// Whether this sentinel leads the group. Notes since when it does, so it should be called regularly.
     synchronized boolean refreshAndCheckLeadership() {
         long term = group.term();
-        boolean leads = group.isLeader() && term == group.term();
-        if (leads && term != raftLeaderTerm) {
+        boolean isRaftLeader = group.isLeader() && term == group.term();
+        if (isRaftLeader && term != raftLeaderTerm) {
             lastUntrackedGrantAtNs = clock.nowNs();
             lastGrantAtNsByShard.clear();
             events.logNotice("This sentinel is the Raft leader in term " + term);
         }
-        raftLeaderTerm = leads ? term : NO_RAFT_TERM;
-        return leads;
+        raftLeaderTerm = isRaftLeader ? term : NO_RAFT_TERM;
+        return isRaftLeader;
     }
 
     /// Forgets removed nodes and shards, and aliases. A master may be monitored again, so the time of its last
@@ -106,8 +106,8 @@ final class LeaseGrants implements Leases {
     public Optional<LeaseTerms> termsFor(Shard shard, String nodeId) {
         boolean isMaster = shard.master().getId().equals(nodeId);
         // Outside a cluster, Redis Sentinels may promote a replica, which then could not get a lease.
-        boolean isOnlyForMaster = shard.isStandalone() || shard.nodes().size() > REPLICA_TERMS_NODES_MAX;
-        if ((isOnlyForMaster && !isMaster) || !couldFailOver(shard)) {
+        boolean areTermsOnlyForMaster = shard.isStandalone() || shard.nodes().size() > REPLICA_TERMS_NODES_MAX;
+        if ((areTermsOnlyForMaster && !isMaster) || !couldFailOver(shard)) {
             return Optional.empty();
         }
         return Optional.of(termsOfMaster(shard, nodeId))
@@ -116,11 +116,11 @@ final class LeaseGrants implements Leases {
 
     /// The terms for a node that becomes the master, whether or not this sentinel still leads the group.
     LeaseTerms termsOfMaster(Shard shard, String nodeId) {
-        if (!needsLease(shard) || !hasQuorum(shard)) {
+        if (!needsLease(shard) || !hasEnoughSentinelsForQuorum(shard)) {
             return LeaseTerms.getDefaultInstance();
         }
         logOverriddenTimeout(shard);
-        var terms = LeaseTerms.newBuilder().setShardId(shard.id()).setDurationMs(durationMs(shard));
+        var terms = LeaseTerms.newBuilder().setShardId(shard.id()).setDurationMs(leaseDurationMs(shard));
         shard.nodes().stream()
                 .filter(node ->
                         !node.getId().isEmpty() && !node.getId().equals(nodeId) && isPossibleSuccessor(node, shard))
@@ -131,11 +131,11 @@ final class LeaseGrants implements Leases {
     /// Whether a master that is cut off stops acknowledging writes, so that it may be replaced while it is only silent.
     /// It may not have heard that its cluster has grown beyond two nodes.
     boolean masterStopsWritesIfIsolated(Shard shard) {
-        var last = health.lastObservation(shard.master());
-        boolean hasNoTerms = last != null
-                && last.status().getRole() == Role.MASTER
-                && last.status().getLeaseMs() == 0;
-        return shard.isStandalone() || (needsLease(shard) && !hasNoTerms);
+        var lastObservation = healthMonitor.lastObservation(shard.master());
+        boolean isMasterWithoutLease = lastObservation != null
+                && lastObservation.status().getRole() == Role.MASTER
+                && lastObservation.status().getLeaseMs() == 0;
+        return shard.isStandalone() || (needsLease(shard) && !isMasterWithoutLease);
     }
 
     /// Whether the master needs a lease. In a cluster of two nodes, one of them runs the only sentinel, and the other
@@ -152,17 +152,17 @@ final class LeaseGrants implements Leases {
         return group.isLeader()
                 && group.state().shard(shard.name()).isPresent()
                 && !isAlias(shard)
-                && !health.isMonitoredClusterNode(shard)
-                && hasQuorum(shard);
+                && !healthMonitor.isMonitoredClusterNode(shard)
+                && hasEnoughSentinelsForQuorum(shard);
     }
 
     private boolean isAlias(Shard shard) {
-        return group.state().aliasTarget(shard).isPresent();
+        return group.state().aliasedShard(shard).isPresent();
     }
 
     /// A new sentinel is a majority of its group of one, but must not keep a master that is cut off accepting
     /// writes.
-    private boolean hasQuorum(Shard shard) {
+    private boolean hasEnoughSentinelsForQuorum(Shard shard) {
         return !shard.isStandalone()
                 || group.memberAddresses().size() >= shard.directives().quorum();
     }
@@ -170,47 +170,49 @@ final class LeaseGrants implements Leases {
     /// A new, empty node can only be elected after it has copied the data of the master, which then counts it.
     /// Outside a cluster, a replica that is down may be gone for good, because operators rarely tell the sentinels.
     private boolean isPossibleSuccessor(NodeEntry node, Shard shard) {
-        var last = health.lastObservation(node);
-        boolean isNew = last != null
-                && !last.status().getCaughtUp()
-                && last.status().getPosition().getEpoch() == 0;
-        return !isNew
-                && !(shard.isStandalone() && health.verdictFor(node, shard).isSubjectivelyDown());
+        var lastObservation = healthMonitor.lastObservation(node);
+        boolean hasNeverSynced = lastObservation != null
+                && !lastObservation.status().getCaughtUp()
+                && lastObservation.status().getPosition().getEpoch() == 0;
+        return !hasNeverSynced
+                && !(shard.isStandalone()
+                        && healthMonitor.verdictFor(node, shard).isSubjectivelyDown());
     }
 
     private void logOverriddenTimeout(Shard shard) {
         var master = shard.master();
-        int timeoutMs = master.getNodeTimeoutMs();
-        if (timeoutMs != 0
-                && timeoutMs != shard.directives().downAfterMs()
+        int nodeTimeoutMs = master.getNodeTimeoutMs();
+        if (nodeTimeoutMs != 0
+                && nodeTimeoutMs != shard.directives().downAfterMs()
                 && mastersWarnedOfTimeoutOverride.add(master.getId())) {
-            events.logWarning("cluster-node-timeout " + timeoutMs + " of " + master.getHost() + ":" + master.getPort()
-                    + " has no effect, because the sentinels have down-after-milliseconds "
-                    + shard.directives().downAfterMs() + " for " + shard.name());
+            events.logWarning(
+                    "cluster-node-timeout " + nodeTimeoutMs + " of " + master.getHost() + ":" + master.getPort()
+                            + " has no effect, because the sentinels have down-after-milliseconds "
+                            + shard.directives().downAfterMs() + " for " + shard.name());
         }
     }
 
-    private static int durationMs(Shard shard) {
-        return Math.max(DURATION_MS_MIN, shard.directives().downAfterMs());
+    private static int leaseDurationMs(Shard shard) {
+        return Math.max(LEASE_DURATION_MS_MIN, shard.directives().downAfterMs());
     }
 
     @Override
     public boolean tryGrant(String shardName, String nodeId) {
-        if (!mayGrant(shardName, nodeId) || !nodesAwaitingCommit.add(nodeId)) {
+        if (!mayGrant(shardName, nodeId) || !nodeIdsAwaitingGrantCommit.add(nodeId)) {
             return false;
         }
         try {
             requireMajority();
-            return grantAfterCommit(shardName, nodeId);
+            return tryGrantAfterCommit(shardName, nodeId);
         } catch (IOException noMajority) {
             return false; // the master asks again
         } finally {
-            nodesAwaitingCommit.remove(nodeId);
+            nodeIdsAwaitingGrantCommit.remove(nodeId);
         }
     }
 
     /// Like [#tryGrant], if this sentinel has applied an entry that was proposed after the request.
-    synchronized boolean grantAfterCommit(String shardName, String nodeId) {
+    synchronized boolean tryGrantAfterCommit(String shardName, String nodeId) {
         if (!refreshAndCheckLeadership() || !mayGrant(shardName, nodeId)) {
             return false;
         }
@@ -233,9 +235,9 @@ final class LeaseGrants implements Leases {
         committing.lock();
         try {
             if (lastCommitStartedAtNs - calledAtNs <= 0) {
-                long fromNs = clock.nowNs();
-                group.catchUp();
-                lastCommitStartedAtNs = fromNs;
+                long commitStartedAtNs = clock.nowNs();
+                group.catchUpWithLeader();
+                lastCommitStartedAtNs = commitStartedAtNs;
             }
         } finally {
             committing.unlock();
@@ -249,24 +251,26 @@ final class LeaseGrants implements Leases {
     synchronized long formerLeasesExpiryNs(Shard shard, long renewedAtNs) {
         long nowNs = clock.nowNs();
         // Another leader may have granted a lease until the appointment, and so may this one until it has applied it.
-        boolean isKnown = refreshAndCheckLeadership()
+        boolean isLastGrantTimeKnown = refreshAndCheckLeadership()
                 && group.state()
                         .shard(shard.name())
                         .filter(now -> now.epoch() > shard.epoch())
                         .isPresent();
-        long grantAgeNs = isKnown ? nowNs - lastGrantAtNsByShard.getOrDefault(shard.name(), lastUntrackedGrantAtNs) : 0;
+        long grantAgeNs = isLastGrantTimeKnown
+                ? nowNs - lastGrantAtNsByShard.getOrDefault(shard.name(), lastUntrackedGrantAtNs)
+                : 0;
         return nowNs - Math.min(grantAgeNs, nowNs - renewedAtNs) + TimeUnit.MILLISECONDS.toNanos(longestLeaseMs(shard));
     }
 
     /// A master that is cut off has not heard that the duration was shortened. If the last election was interrupted,
     /// that may be another node than the master in the map.
     private int longestLeaseMs(Shard shard) {
-        boolean wasPromoted = Diagnosis.wasPromoted(shard, health.lastObservation(shard.master()));
+        boolean wasPromoted = Diagnosis.wasPromoted(shard, healthMonitor.lastObservation(shard.master()));
         var possibleMasters = wasPromoted ? List.of(shard.master()) : shard.nodes();
         return possibleMasters.stream()
-                .map(health::lastObservation)
+                .map(healthMonitor::lastObservation)
                 .filter(Objects::nonNull)
-                .mapToInt(last -> Math.min(last.status().getLeaseMs(), REPORTED_DURATION_MS_MAX))
-                .reduce(durationMs(shard), Math::max);
+                .mapToInt(last -> Math.min(last.status().getLeaseMs(), REPORTED_LEASE_MS_MAX))
+                .reduce(leaseDurationMs(shard), Math::max);
     }
 }

@@ -64,24 +64,28 @@ public final class MasterSelection {
     }
 
     /// The reply of the chosen node; empty if none of them can be the master.
-    public static Optional<PromiseReply> chooseAmong(Collection<PromiseReply> replies, Electorate electorate) {
+    public static Optional<PromiseReply> chooseNewMaster(Collection<PromiseReply> replies, Electorate electorate) {
         var granted = replies.stream().filter(PromiseReply::getGranted).toList();
-        var order = Comparator.comparing(MasterSelection::positionOfData, BY_POSITION)
+        var candidatePreference = Comparator.comparing(MasterSelection::positionOfData, BY_POSITION)
                 .thenComparing(electorate::isMaster)
                 .thenComparingInt(reply -> ReplicaPriority.preferenceRank(ReplicaPriority.of(reply)))
                 .thenComparing(PromiseReply::getNodeId, Comparator.reverseOrder());
-        var complete = granted.stream().filter(PromiseReply::getCaughtUp).toList();
-        if (!complete.isEmpty()) {
-            var longest = complete.stream()
+        var caughtUpPromises =
+                granted.stream().filter(PromiseReply::getCaughtUp).toList();
+        if (!caughtUpPromises.isEmpty()) {
+            var highestCaughtUpPosition = caughtUpPromises.stream()
                     .map(MasterSelection::positionOfData)
                     .max(BY_POSITION)
                     .orElseThrow();
-            var best = granted.stream()
-                    .filter(reply -> reply.getCaughtUp() || BY_POSITION.compare(reply.getFilePosition(), longest) > 0)
+            var bestCandidate = granted.stream()
+                    .filter(reply -> reply.getCaughtUp()
+                            || BY_POSITION.compare(reply.getFilePosition(), highestCaughtUpPosition) > 0)
                     .filter(electorate::isEligible)
-                    .max(order);
-            boolean isMasterBack = granted.stream().anyMatch(electorate::isMaster);
-            return best.isEmpty() && isMasterBack ? complete.stream().max(order) : best;
+                    .max(candidatePreference);
+            boolean hasMasterPromised = granted.stream().anyMatch(electorate::isMaster);
+            return bestCandidate.isEmpty() && hasMasterPromised
+                    ? caughtUpPromises.stream().max(candidatePreference)
+                    : bestCandidate;
         }
         if (!electorate.hadMaster) {
             return granted.stream().filter(electorate::isMaster).findFirst();
@@ -92,6 +96,6 @@ public final class MasterSelection {
         boolean arePositionsKnown = granted.stream().allMatch(reply -> reply.getKeys() == 0 || reply.hasFilePosition());
         Predicate<PromiseReply> hasData =
                 reply -> reply.getKeys() > 0 || (arePositionsKnown && reply.hasFilePosition());
-        return granted.stream().max(Comparator.comparing(hasData::test).thenComparing(order));
+        return granted.stream().max(Comparator.comparing(hasData::test).thenComparing(candidatePreference));
     }
 }

@@ -29,13 +29,13 @@ final class Promises {
     private final Events events;
     private final MonotonicClock clock;
 
-    private final Map<String, PromiseReply> replies = new HashMap<>();
-    private final Set<NodeEntry> pendingNodes = new HashSet<>();
+    private final Map<String, PromiseReply> repliesByNodeId = new HashMap<>();
+    private final Set<NodeEntry> nodesAwaitingReply = new HashSet<>();
 
     /// The nodes whose processes had ended when the election began.
     private final Set<NodeEntry> crashedNodes = new HashSet<>();
 
-    private boolean isMasterAsked;
+    private boolean wasMasterAsked;
     private long lastRequestAtNs;
 
     /// Asks the nodes that are not down, and the node that must win, because it may have started again since the
@@ -67,10 +67,10 @@ final class Promises {
     /// Whether the election need not wait for more replies. A master that answers again meanwhile is asked as well, so
     /// that it can stay the master.
     boolean hasEnoughReplies() {
-        if (!pendingNodes.isEmpty() && (hasAskedRecently() || needsSlowNode())) {
+        if (!nodesAwaitingReply.isEmpty() && (hasAskedRecently() || mustWaitForPendingNode())) {
             return false;
         }
-        if (!isMasterAsked && !isDown(shard.master())) {
+        if (!wasMasterAsked && !isDown(shard.master())) {
             requestPromise(shard.master(), REQUIRED_NODE_WAIT_MS);
             return false;
         }
@@ -82,47 +82,49 @@ final class Promises {
     }
 
     /// The master is needed because it has the most data. Other nodes are needed if there is no winner without them.
-    private boolean needsSlowNode() {
-        var winner = ballot.countVotes(replies.values(), candidacy).winner();
+    private boolean mustWaitForPendingNode() {
+        var winner = ballot.countVotes(repliesByNodeId.values(), candidacy).winner();
         boolean hasWinner = winner != null && !shard.isUnrelatedShardId(winner.getShardId());
-        return pendingNodes.stream()
+        return nodesAwaitingReply.stream()
                 .filter(node -> !isDown(node))
                 .anyMatch(node -> !hasWinner || (node.equals(shard.master()) && !candidacy.isForced()));
     }
 
     List<PromiseReply> replies() {
-        return List.copyOf(replies.values());
+        return List.copyOf(repliesByNodeId.values());
     }
 
     /// Asks the nodes that have not answered. That makes a master step down, so call it only once another one is
     /// appointed.
     void askRemainingNodes() {
-        shard.nodes().stream().filter(this::isUnasked).forEach(node -> requestPromise(node, OPTIONAL_NODE_WAIT_MS));
+        shard.nodes().stream()
+                .filter(this::hasNoReplyOrPendingRequest)
+                .forEach(node -> requestPromise(node, OPTIONAL_NODE_WAIT_MS));
     }
 
     /// Asks the former masters that have returned since [#askRemainingNodes()], so that nobody waits for their
     /// leases.
-    void askReturnedMasters() {
+    void askReachablePossibleMasters() {
         if (!hasAskedRecently()) {
             possibleMasters().stream()
-                    .filter(node -> isUnasked(node) && !isDown(node))
+                    .filter(node -> hasNoReplyOrPendingRequest(node) && !isDown(node))
                     .forEach(node -> requestPromise(node, OPTIONAL_NODE_WAIT_MS));
         }
     }
 
-    private boolean isUnasked(NodeEntry node) {
-        return !replies.containsKey(node.getId()) && !pendingNodes.contains(node);
+    private boolean hasNoReplyOrPendingRequest(NodeEntry node) {
+        return !repliesByNodeId.containsKey(node.getId()) && !nodesAwaitingReply.contains(node);
     }
 
     private void requestPromise(NodeEntry node, int timeoutMs) {
-        pendingNodes.add(node);
-        isMasterAsked |= node.equals(shard.master());
+        nodesAwaitingReply.add(node);
+        wasMasterAsked |= node.equals(shard.master());
         lastRequestAtNs = clock.nowNs();
         transport.requestPromise(shard, node, ballot.buildPromiseRequest(), timeoutMs, reply -> onReply(node, reply));
     }
 
     private void onReply(NodeEntry node, @Nullable PromiseReply reply) {
-        pendingNodes.remove(node);
+        nodesAwaitingReply.remove(node);
         if (reply == null) {
             return;
         }
@@ -131,7 +133,7 @@ final class Promises {
                     + reply.getReason());
         }
         if (reply.getNodeId().equals(node.getId())) {
-            replies.put(node.getId(), reply);
+            repliesByNodeId.put(node.getId(), reply);
         }
     }
 
@@ -143,13 +145,13 @@ final class Promises {
     /// The nodes that may act as master. If the last election was interrupted, that is not only the master in the map.
     private List<NodeEntry> possibleMasters() {
         boolean wasPromoted = Diagnosis.wasPromoted(shard, coordinator.lastObservation(shard.master()))
-                || replies.values().stream()
+                || repliesByNodeId.values().stream()
                         .anyMatch(reply -> reply.getPosition().getEpoch() >= shard.epoch());
         return wasPromoted ? List.of(shard.master()) : shard.nodes();
     }
 
     private boolean hasPromisedOrCrashed(NodeEntry node) {
-        var reply = replies.get(node.getId());
+        var reply = repliesByNodeId.get(node.getId());
         return (reply != null && reply.getPromisedEpoch() >= ballot.epoch())
                 || crashedNodes.contains(node)
                 || coordinator.hasCrashed(node);

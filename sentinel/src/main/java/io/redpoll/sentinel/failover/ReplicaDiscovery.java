@@ -40,14 +40,14 @@ import java.util.stream.Stream;
 final class ReplicaDiscovery {
     private static final int REPLY_TIMEOUT_MS = 1_000;
     private static final int REPLICAS_MAX = 256;
-    private static final int WARNINGS_MAX = 4096;
+    private static final int REMEMBERED_WARNINGS_MAX = 4096;
 
     /// By this time after its start, a master has heard from the replicas that are running.
     private static final int REPLICA_RECONNECT_WAIT_MS = 2_500;
 
     private final ControlGroup group;
     private final RpcChannels channels;
-    private final Health health;
+    private final Health healthMonitor;
     private final Events events;
     private final Function<Shard, Authority> authorityByShard;
     private final MonotonicClock clock;
@@ -58,13 +58,13 @@ final class ReplicaDiscovery {
     ReplicaDiscovery(
             ControlGroup group,
             RpcChannels channels,
-            Health health,
+            Health healthMonitor,
             Events events,
             Function<Shard, Authority> authorityByShard,
             MonotonicClock clock) {
         this.group = group;
         this.channels = channels;
-        this.health = health;
+        this.healthMonitor = healthMonitor;
         this.events = events;
         this.authorityByShard = authorityByShard;
         this.clock = clock;
@@ -73,68 +73,70 @@ final class ReplicaDiscovery {
     /// Changes when the addresses do that [#discoverNodes] would look at. Does not block.
     int hashOfCandidateAddresses(Shard shard) {
         var master = shard.master();
-        return master.getId().isEmpty() && health.lastObservation(master) != null
+        return master.getId().isEmpty() && healthMonitor.lastObservation(master) != null
                 ? master.hashCode()
-                : health.replicationInfo(master).replicasHash();
+                : healthMonitor.replicationInfo(master).replicaAddressesHash();
     }
 
     /// Sends requests and waits for the replies, so it must not run on the event loop. After [#REPLY_TIMEOUT_MS],
     /// it asks no further replica.
     ///
-    /// @param wasSlow whether that happened the last time, so that other replicas should come first now
+    /// @param didLastRunTimeOut whether that happened the last time, so that other replicas should come first now
     /// @return whether it has taken that long
-    boolean discoverNodes(Shard shard, boolean wasSlow) throws IOException {
-        long dueNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(REPLY_TIMEOUT_MS);
-        BooleanSupplier isSlow = () -> clock.nowNs() - dueNs >= 0;
+    boolean discoverNodes(Shard shard, boolean didLastRunTimeOut) throws IOException {
+        long deadlineNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(REPLY_TIMEOUT_MS);
+        BooleanSupplier isPastDeadline = () -> clock.nowNs() - deadlineNs >= 0;
         if (shard.master().getId().isEmpty()) {
             identifyMaster(shard);
-            return isSlow.getAsBoolean();
+            return isPastDeadline.getAsBoolean();
         }
         infoPermissionRefusal(shard)
-                .filter(this::isNewWarning)
+                .filter(this::recordWarningIfNew)
                 .ifPresent(text -> events.logNotice(shard.name() + ": " + text));
-        var addresses = new ArrayList<>(replicasListedInInfo(shard));
-        if (wasSlow) {
-            Collections.shuffle(addresses);
+        var replicaAddresses = new ArrayList<>(replicasListedInInfo(shard));
+        if (didLastRunTimeOut) {
+            Collections.shuffle(replicaAddresses);
         }
-        for (var address : addresses) {
-            boolean known = shard.nodes().stream()
-                    .anyMatch(node -> node.getHost().equals(address.getHost())
-                            && node.getPort() == address.getPort()
-                            && !health.verdictFor(node, shard).isSubjectivelyDown());
-            if (!known && !isSlow.getAsBoolean()) {
-                identifyReplica(shard, address);
+        for (var addressedNode : replicaAddresses) {
+            boolean isKnownAndUp = shard.nodes().stream()
+                    .anyMatch(node -> node.getHost().equals(addressedNode.getHost())
+                            && node.getPort() == addressedNode.getPort()
+                            && !healthMonitor.verdictFor(node, shard).isSubjectivelyDown());
+            if (!isKnownAndUp && !isPastDeadline.getAsBoolean()) {
+                identifyReplica(shard, addressedNode);
             }
         }
         for (var node : shard.nodes()) {
-            if (health.isReplaced(node) && authorityByShard.apply(shard) != Authority.NONE && !isSlow.getAsBoolean()) {
-                handleReplacementNode(shard, node, isSlow);
+            if (healthMonitor.isReplacedByOtherNode(node)
+                    && authorityByShard.apply(shard) != Authority.NONE
+                    && !isPastDeadline.getAsBoolean()) {
+                handleReplacementNode(shard, node, isPastDeadline);
             }
         }
-        return isSlow.getAsBoolean();
+        return isPastDeadline.getAsBoolean();
     }
 
-    private boolean isNewWarning(String text) {
-        if (loggedWarningHashes.size() >= WARNINGS_MAX) {
+    private boolean recordWarningIfNew(String warning) {
+        if (loggedWarningHashes.size() >= REMEMBERED_WARNINGS_MAX) {
             loggedWarningHashes.clear();
         }
-        return loggedWarningHashes.add(text.hashCode());
+        return loggedWarningHashes.add(warning.hashCode());
     }
 
     private void identifyMaster(Shard shard) throws IOException {
-        var observation = health.verdictFor(shard.master(), shard).observation();
+        var observation = healthMonitor.verdictFor(shard.master(), shard).freshObservation();
         if (observation == null) {
             return;
         }
         var status = observation.status();
         if (status.getClusterEnabled()) {
             clusterModeRefusal(shard)
-                    .filter(this::isNewWarning)
+                    .filter(this::recordWarningIfNew)
                     .ifPresent(text -> events.logWarning(shard.name() + ": " + text));
         } else if (mayHaveLostWrites(status) || awaitsElectionResult(status)) {
-            var master = fetchStatus(shard, shard.master()).filter(ReplicaDiscovery::isLatestMaster);
-            if (master.isPresent()) {
-                tryRecordMaster(shard, shard.master(), master.get(), Stream.empty());
+            var masterStatus = fetchStatus(shard, shard.master()).filter(ReplicaDiscovery::isLatestMaster);
+            if (masterStatus.isPresent()) {
+                tryRecordMaster(shard, shard.master(), masterStatus.get(), Stream.empty());
             } else if (awaitsElectionResult(status)) {
                 recordMasterOfReplica(shard, status.getNodeId());
             }
@@ -170,15 +172,16 @@ final class ReplicaDiscovery {
     ///
     /// @param knownReplicas replicas that the master may not have heard from
     /// @return whether the master is monitored now
-    private boolean tryRecordMaster(Shard shard, NodeEntry address, StatusReply master, Stream<NodeEntry> knownReplicas)
+    private boolean tryRecordMaster(
+            Shard shard, NodeEntry masterNode, StatusReply masterStatus, Stream<NodeEntry> knownReplicas)
             throws IOException {
-        var replicas = new LinkedHashMap<String, NodeEntry>();
-        if (mayHaveLostWrites(master) || awaitsElectionResult(master)) {
-            if (master.getLinkDownMs() < REPLICA_RECONNECT_WAIT_MS) {
+        var replicasById = new LinkedHashMap<String, NodeEntry>();
+        if (mayHaveLostWrites(masterStatus) || awaitsElectionResult(masterStatus)) {
+            if (masterStatus.getLinkDownMs() < REPLICA_RECONNECT_WAIT_MS) {
                 return false;
             }
             var shards = group.state().shards();
-            var refused = master.getRefusedReplicasList().stream()
+            var refusedReplicas = masterStatus.getRefusedReplicasList().stream()
                     .limit(REPLICAS_MAX)
                     .map(replica -> NodeEntry.newBuilder()
                             .setId(replica.getId())
@@ -186,49 +189,49 @@ final class ReplicaDiscovery {
                             .setPort(replica.getPort())
                             .setPeerPort(replica.getPort())
                             .build());
-            Stream.concat(refused, knownReplicas)
+            Stream.concat(refusedReplicas, knownReplicas)
                     .filter(replica ->
-                            !replica.getId().isEmpty() && !replica.getId().equals(master.getNodeId()))
+                            !replica.getId().isEmpty() && !replica.getId().equals(masterStatus.getNodeId()))
                     .filter(replica -> shards.stream().noneMatch(other -> hasConflictingId(replica, shard, other)))
-                    .forEach(replica -> replicas.put(replica.getId(), replica));
+                    .forEach(replica -> replicasById.put(replica.getId(), replica));
         }
         return proposeDiscoveredNodes(
                 shard,
                 Learn.newBuilder()
-                        .setNode(address.toBuilder().setId(master.getNodeId()))
-                        .addAllReplicas(replicas.values())
+                        .setNode(masterNode.toBuilder().setId(masterStatus.getNodeId()))
+                        .addAllReplicas(replicasById.values())
                         .setReplacesSeed(true));
     }
 
     private void recordMasterOfReplica(Shard shard, String replicaId) throws IOException {
         var replica = shard.master();
-        var text = shard.name() + ": " + replica.getHost() + ":" + replica.getPort() + " is a replica";
-        var address = health.replicationInfo(replica).master();
-        if (address.isEmpty()) {
+        var messagePrefix = shard.name() + ": " + replica.getHost() + ":" + replica.getPort() + " is a replica";
+        var masterAddress = healthMonitor.replicationInfo(replica).master();
+        if (masterAddress.isEmpty()) {
             return; // its INFO has not been read yet
         }
-        var status = fetchStatus(shard, address.get()).filter(ReplicaDiscovery::isLatestMaster);
+        var status = fetchStatus(shard, masterAddress.get()).filter(ReplicaDiscovery::isLatestMaster);
         if (status.isEmpty()) {
-            if (isNewWarning(shard.name())) {
-                events.logNotice(text + ", and the master that it names does not answer or does not lead");
+            if (recordWarningIfNew(shard.name())) {
+                events.logNotice(messagePrefix + ", and the master that it names does not answer or does not lead");
             }
             return;
         }
-        var master = address.get();
-        var known = Stream.of(replica.toBuilder().setId(replicaId).build());
-        if (tryRecordMaster(shard, master, status.get(), known)) {
-            events.logNotice(
-                    text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
+        var master = masterAddress.get();
+        var knownReplicas = Stream.of(replica.toBuilder().setId(replicaId).build());
+        if (tryRecordMaster(shard, master, status.get(), knownReplicas)) {
+            events.logNotice(messagePrefix + " of " + master.getHost() + ":" + master.getPort()
+                    + ", which is monitored instead");
         }
     }
 
-    private Optional<StatusReply> fetchStatus(Shard shard, NodeEntry address) {
+    private Optional<StatusReply> fetchStatus(Shard shard, NodeEntry addressedNode) {
         try {
-            return Optional.of(
-                    channels.nodeStub(shard, address, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()));
+            return Optional.of(channels.shardNodeStub(shard, addressedNode, REPLY_TIMEOUT_MS)
+                    .status(StatusRequest.getDefaultInstance()));
         } catch (StatusRuntimeException unanswered) {
-            refusalMessage(address, unanswered)
-                    .filter(this::isNewWarning)
+            refusalMessage(addressedNode, unanswered)
+                    .filter(this::recordWarningIfNew)
                     .ifPresent(text -> events.logNotice(shard.name() + ": " + text));
             return Optional.empty();
         }
@@ -250,48 +253,49 @@ final class ReplicaDiscovery {
     /// INFO, because a replica that refuses the login is never added.
     Optional<String> refusalReason(Shard shard) {
         var master = shard.master();
-        var ofMaster = refusalMessage(master, health.refusalReason(master))
+        var masterRefusal = refusalMessage(master, healthMonitor.refusalReason(master))
                 .or(() -> infoPermissionRefusal(shard))
                 .or(() -> clusterModeRefusal(shard));
-        if (ofMaster.isPresent()) {
-            return ofMaster;
+        if (masterRefusal.isPresent()) {
+            return masterRefusal;
         }
-        if (master.getId().isEmpty() && health.lastObservation(master) == null) {
+        if (master.getId().isEmpty() && healthMonitor.lastObservation(master) == null) {
             return Optional.of(
                     master.getHost() + ":" + master.getPort() + " has not answered yet. Check sentinel monitor");
         }
-        boolean areKnown = !shard.replicas().isEmpty();
-        var first = Optional.<String>empty();
-        for (var replica : areKnown ? shard.replicas() : replicasListedInInfo(shard)) {
-            var reason = areKnown
-                    ? refusalMessage(replica, health.refusalReason(replica))
+        boolean areReplicasKnown = !shard.replicas().isEmpty();
+        var firstRefusal = Optional.<String>empty();
+        for (var replica : areReplicasKnown ? shard.replicas() : replicasListedInInfo(shard)) {
+            var reason = areReplicasKnown
+                    ? refusalMessage(replica, healthMonitor.refusalReason(replica))
                     : fetchRefusalReason(shard, replica);
             if (reason.isEmpty()) {
                 return reason;
             }
-            first = first.or(() -> reason);
+            firstRefusal = firstRefusal.or(() -> reason);
         }
-        return first;
+        return firstRefusal;
     }
 
     /// Elections for `sentinel monitor` would compete with those of the node's cluster.
     private Optional<String> clusterModeRefusal(Shard shard) {
-        return health.isMonitoredClusterNode(shard)
+        return healthMonitor.isMonitoredClusterNode(shard)
                 ? refusalMessage(shard.master(), "it is in cluster mode, which needs no sentinel monitor")
                 : Optional.empty();
     }
 
     private Optional<String> infoPermissionRefusal(Shard shard) {
-        var info = health.replicationInfo(shard.master()).text();
-        return info.startsWith("-NOPERM")
-                ? refusalMessage(shard.master(), info.substring(1) + ". Check sentinel auth-user for " + shard.name())
+        var infoText = healthMonitor.replicationInfo(shard.master()).infoText();
+        return infoText.startsWith("-NOPERM")
+                ? refusalMessage(
+                        shard.master(), infoText.substring(1) + ". Check sentinel auth-user for " + shard.name())
                 : Optional.empty();
     }
 
     private Optional<String> fetchRefusalReason(Shard shard, NodeEntry replica) {
         try {
             var ignored =
-                    channels.nodeStub(shard, replica, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
+                    channels.shardNodeStub(shard, replica, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
             return Optional.empty();
         } catch (StatusRuntimeException unanswered) {
             return refusalMessage(replica, unanswered);
@@ -299,7 +303,7 @@ final class ReplicaDiscovery {
     }
 
     private List<NodeEntry> replicasListedInInfo(Shard shard) {
-        return health.replicationInfo(shard.master()).replicas();
+        return healthMonitor.replicationInfo(shard.master()).replicas();
     }
 
     /// Whether a replica has never had a master.
@@ -310,29 +314,33 @@ final class ReplicaDiscovery {
     /// Whether the master of the monitored node is a new replica, too. If all nodes are configured as replicas, none
     /// is the master until the sentinels appoint the monitored one.
     private boolean replicatesFromNewReplica(Shard shard) {
-        return health.replicationInfo(shard.master())
+        return healthMonitor
+                .replicationInfo(shard.master())
                 .master()
                 .flatMap(node -> fetchStatus(shard, node))
                 .filter(ReplicaDiscovery::hasNeverHadMaster)
                 .isPresent();
     }
 
-    private void identifyReplica(Shard shard, NodeEntry address) throws IOException {
+    private void identifyReplica(Shard shard, NodeEntry addressedNode) throws IOException {
         // If the replica does not answer now, it stays in the master's INFO, so the next run finds it.
-        var status = fetchStatus(shard, address);
+        var status = fetchStatus(shard, addressedNode);
         if (status.isEmpty()
                 || isForeignMaster(shard, status.get())
-                || shard.node(status.get().getNodeId()).filter(address::equals).isPresent()) {
+                || shard.node(status.get().getNodeId())
+                        .filter(addressedNode::equals)
+                        .isPresent()) {
             return;
         }
-        var replica = address.toBuilder().setId(status.get().getNodeId()).build();
+        var replica = addressedNode.toBuilder().setId(status.get().getNodeId()).build();
         if (group.state().shards().stream().noneMatch(other -> hasConflictingId(replica, shard, other))) {
             recordNode(shard, replica);
-        } else if (isNewWarning(shard.name() + replica.getId())) {
-            events.logWarning(shard.name() + ": cannot monitor replica " + address.getHost() + ":" + address.getPort()
-                    + ": its id " + replica.getId()
-                    + " is that of a master, or of another master's replica. If that master is gone, use"
-                    + " SENTINEL REMOVE; if the replica has moved, SENTINEL RESET");
+        } else if (recordWarningIfNew(shard.name() + replica.getId())) {
+            events.logWarning(
+                    shard.name() + ": cannot monitor replica " + addressedNode.getHost() + ":" + addressedNode.getPort()
+                            + ": its id " + replica.getId()
+                            + " is that of a master, or of another master's replica. If that master is gone, use"
+                            + " SENTINEL REMOVE; if the replica has moved, SENTINEL RESET");
         }
     }
 
@@ -345,29 +353,31 @@ final class ReplicaDiscovery {
 
     /// Handles the node that answers at the address of an old one. Its configuration may have made it a second master.
     /// It follows the shard's master, or takes part in the election if no node with the shard's data is left.
-    private void handleReplacementNode(Shard shard, NodeEntry old, BooleanSupplier isSlow) throws IOException {
-        var status = fetchStatus(shard, old).orElse(null);
+    private void handleReplacementNode(Shard shard, NodeEntry replacedNode, BooleanSupplier isPastDeadline)
+            throws IOException {
+        var status = fetchStatus(shard, replacedNode).orElse(null);
         if (status == null || status.getClusterEnabled()) {
             return;
         }
-        var node = old.toBuilder().setId(status.getNodeId()).build();
-        boolean isOldMaster = old.equals(shard.master());
-        if (group.state().shardOf(node.getId()).isPresent()) {
-            if (!isOldMaster && shard.nodes().contains(node)) {
-                recordNode(shard, node); // removes the old one
+        var replacementNode = replacedNode.toBuilder().setId(status.getNodeId()).build();
+        boolean wasMasterReplaced = replacedNode.equals(shard.master());
+        if (group.state().shardOfNode(replacementNode.getId()).isPresent()) {
+            if (!wasMasterReplaced && shard.nodes().contains(replacementNode)) {
+                recordNode(shard, replacementNode); // removes the old one
             }
-        } else if (isOldMaster) {
+        } else if (wasMasterReplaced) {
             if (shard.strictReplicaCount() == 0
-                    && shard.replicas().stream().allMatch(each -> !isSlow.getAsBoolean() && hasNoData(shard, each))) {
-                recordNode(shard, node);
+                    && shard.replicas().stream()
+                            .allMatch(each -> !isPastDeadline.getAsBoolean() && hasNoDataOfShard(shard, each))) {
+                recordNode(shard, replacementNode);
             }
         } else if (!ReplicaReconfiguration.followsMaster(status, shard) && hasActiveMaster(shard)) {
-            convertToReplica(shard, node);
+            convertToReplica(shard, replacementNode);
         }
     }
 
     /// Whether a replica is known to lack the shard's data. One that does not answer may return with it.
-    private boolean hasNoData(Shard shard, NodeEntry replica) {
+    private boolean hasNoDataOfShard(Shard shard, NodeEntry replica) {
         return fetchStatus(shard, replica)
                 .filter(status -> shard.isUnrelatedShardId(status.getShardId())
                         || (status.getKeys() == 0 && !status.getCaughtUp()))
@@ -375,8 +385,8 @@ final class ReplicaDiscovery {
     }
 
     private boolean hasActiveMaster(Shard shard) {
-        var master = health.verdictFor(shard.master(), shard);
-        return Diagnosis.hasActiveMaster(shard, master, master.observation());
+        var master = healthMonitor.verdictFor(shard.master(), shard);
+        return Diagnosis.hasActiveMaster(shard, master, master.freshObservation());
     }
 
     private void convertToReplica(Shard shard, NodeEntry node) {
@@ -384,10 +394,10 @@ final class ReplicaDiscovery {
                 .setForNewNode(true)
                 .build();
         try {
-            var reply = channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).follow(request);
+            var reply = channels.shardNodeStub(shard, node, REPLY_TIMEOUT_MS).follow(request);
             if (reply.getFollowing()) {
                 events.publish("+convert-to-slave", shard, node);
-            } else if (isNewWarning(shard.name() + node.getId())) {
+            } else if (recordWarningIfNew(shard.name() + node.getId())) {
                 events.logWarning(shard.name() + ": " + node.getHost() + ":" + node.getPort()
                         + " does not follow the master: " + reply.getReason());
             }
@@ -398,13 +408,15 @@ final class ReplicaDiscovery {
 
     /// Whether a listed replica has the id of a master, or of a running node of another master. Nodes are
     /// watched by id, so its heartbeats would count for that node, and both masters would claim it.
-    private boolean hasConflictingId(NodeEntry replica, Shard shard, Shard other) {
-        if (other.master().getId().equals(replica.getId())) {
+    private boolean hasConflictingId(NodeEntry replica, Shard shard, Shard otherShard) {
+        if (otherShard.master().getId().equals(replica.getId())) {
             return true;
         }
-        return !other.master().getId().equals(shard.master().getId())
-                && other.node(replica.getId())
-                        .filter(known -> !health.verdictFor(known, other).isSubjectivelyDown())
+        return !otherShard.master().getId().equals(shard.master().getId())
+                && otherShard
+                        .node(replica.getId())
+                        .filter(known ->
+                                !healthMonitor.verdictFor(known, otherShard).isSubjectivelyDown())
                         .isPresent();
     }
 
@@ -419,10 +431,11 @@ final class ReplicaDiscovery {
     }
 
     /// @return whether the group has accepted it
-    private boolean proposeDiscoveredNodes(Shard shard, Learn.Builder learn) throws IOException {
-        var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setLearn(learn.setShard(shard.name())));
-        if (!outcome.getAccepted() && isNewWarning(shard.name() + outcome.getReason())) {
-            var node = learn.getNode();
+    private boolean proposeDiscoveredNodes(Shard shard, Learn.Builder learnChange) throws IOException {
+        var outcome =
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setLearn(learnChange.setShard(shard.name())));
+        if (!outcome.getAccepted() && recordWarningIfNew(shard.name() + outcome.getReason())) {
+            var node = learnChange.getNode();
             events.logWarning(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "
                     + outcome.getReason());
         }

@@ -8,16 +8,16 @@ import io.redpoll.sentinel.state.Shard;
 ///
 /// In strict mode, no replica is excluded: it may be the only one that has an acknowledged write.
 public final class ReplicaPriority {
-    private static final int DEFAULT = 100;
+    private static final int DEFAULT_PRIORITY = 100;
 
     private ReplicaPriority() {}
 
     public static int of(StatusReply status) {
-        return status.hasReplicaPriority() ? status.getReplicaPriority() : DEFAULT;
+        return status.hasReplicaPriority() ? status.getReplicaPriority() : DEFAULT_PRIORITY;
     }
 
     static int of(PromiseReply promise) {
-        return promise.hasReplicaPriority() ? promise.getReplicaPriority() : DEFAULT;
+        return promise.hasReplicaPriority() ? promise.getReplicaPriority() : DEFAULT_PRIORITY;
     }
 
     /// Whether the sentinels may choose a replica.

@@ -32,12 +32,12 @@ public final class ReplicaReconfiguration {
     private static final long RETRY_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// The last call that has told a replica to follow. It may have ended.
-    private record FollowCall(long startedAtNs, Context.CancellableContext context) {}
+    private record FollowCall(long startedAtNs, Context.CancellableContext callContext) {}
 
     private final RpcChannels channels;
     private final Events events;
     private final MonotonicClock clock;
-    private final Map<String, FollowCall> lastFollowCalls = new ConcurrentHashMap<>();
+    private final Map<String, FollowCall> lastFollowCallByNodeId = new ConcurrentHashMap<>();
 
     ReplicaReconfiguration(RpcChannels channels, Events events, MonotonicClock clock) {
         this.channels = channels;
@@ -46,37 +46,41 @@ public final class ReplicaReconfiguration {
     }
 
     /// Tells replicas to follow the master, if they do not. Does not wait for their replies.
-    void reconfigureStrayReplicas(Shard shard, Function<NodeEntry, Verdict> verdicts) {
+    void reconfigureStrayReplicas(Shard shard, Function<NodeEntry, Verdict> verdictOfNode) {
         forgetFormerNodes(shard);
-        var replicas = shard.replicas().stream()
-                .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
+        var followingStatuses = shard.replicas().stream()
+                .flatMap(replica ->
+                        Stream.ofNullable(verdictOfNode.apply(replica).freshObservation()))
                 .map(Observation::status)
                 .filter(status -> followsMaster(status, shard))
                 .toList();
-        long syncing = replicas.stream()
+        long syncingCount = followingStatuses.stream()
                 .filter(status -> !status.getLinkUp())
                 .filter(status -> status.getLinkDownMs() < shard.directives().failoverTimeoutMs())
                 .count();
-        long linked = replicas.stream().filter(StatusReply::getLinkUp).count();
-        boolean isLimited = shard.isStandalone() && linked >= shard.strictReplicaCount();
+        long linkedCount =
+                followingStatuses.stream().filter(StatusReply::getLinkUp).count();
+        boolean limitsParallelSyncs = shard.isStandalone() && linkedCount >= shard.strictReplicaCount();
         for (var replica : shard.replicas()) {
-            var observation = verdicts.apply(replica).observation();
+            var observation = verdictOfNode.apply(replica).freshObservation();
             if (observation == null
                     || followsMaster(observation.status(), shard)
                     || wasJustReconfigured(replica, observation)) {
                 continue;
             }
-            boolean actsAsMaster = Diagnosis.activeEpoch(observation.status()) >= 0;
-            if (isLimited && !actsAsMaster && syncing >= shard.directives().parallelSyncs()) {
+            boolean actsAsMaster = Diagnosis.epochIfMaster(observation.status()) >= 0;
+            if (limitsParallelSyncs
+                    && !actsAsMaster
+                    && syncingCount >= shard.directives().parallelSyncs()) {
                 continue;
             }
-            syncing++;
+            syncingCount++;
             startFollowCall(shard, replica);
         }
     }
 
     private boolean wasJustReconfigured(NodeEntry replica, Observation observation) {
-        var call = lastFollowCalls.get(replica.getId());
+        var call = lastFollowCallByNodeId.get(replica.getId());
         return call != null && observation.requestedAtNs() - call.startedAtNs() < RETRY_INTERVAL_NS;
     }
 
@@ -94,25 +98,27 @@ public final class ReplicaReconfiguration {
 
     /// Whether a replica follows the shard's master, or tries to.
     public static boolean followsMaster(StatusReply status, Shard shard) {
-        return status.getMasterId().equals(shard.master().getId()) && Diagnosis.activeEpoch(status) < 0;
+        return status.getMasterId().equals(shard.master().getId()) && Diagnosis.epochIfMaster(status) < 0;
     }
 
     private void forgetFormerNodes(Shard shard) {
-        if (!lastFollowCalls.isEmpty()) {
-            lastFollowCalls.keySet().retainAll(new HashSet<>(shard.nodeIds()));
+        if (!lastFollowCallByNodeId.isEmpty()) {
+            lastFollowCallByNodeId.keySet().retainAll(new HashSet<>(shard.nodeIds()));
         }
     }
 
     private void startFollowCall(Shard shard, NodeEntry replica) {
-        var context = Context.ROOT.withCancellation();
-        var former = lastFollowCalls.put(replica.getId(), new FollowCall(clock.nowNs(), context));
-        if (former != null) {
-            former.context().cancel(null); // otherwise quick failovers would pile up threads for a silent replica
+        var callContext = Context.ROOT.withCancellation();
+        var previousCall = lastFollowCallByNodeId.put(replica.getId(), new FollowCall(clock.nowNs(), callContext));
+        if (previousCall != null) {
+            previousCall
+                    .callContext()
+                    .cancel(null); // otherwise quick failovers would pile up threads for a silent replica
         }
         events.publish("+slave-reconf-sent", shard, replica);
         Thread.ofVirtual()
                 .name("follow " + replica.getId())
-                .start(context.wrap(() -> sendFollowRequest(shard, replica)));
+                .start(callContext.wrap(() -> sendFollowRequest(shard, replica)));
     }
 
     /// Builds the request that tells a replica to follow the shard's master.
@@ -130,7 +136,8 @@ public final class ReplicaReconfiguration {
     private void sendFollowRequest(Shard shard, NodeEntry replica) {
         var master = shard.master();
         try {
-            var reply = channels.nodeStub(shard, replica, FOLLOW_TIMEOUT_MS).follow(followRequest(shard));
+            var reply =
+                    channels.shardNodeStub(shard, replica, FOLLOW_TIMEOUT_MS).follow(followRequest(shard));
             if (!reply.getFollowing()) {
                 events.logNotice(replica.getHost() + ":" + replica.getPort() + " does not follow " + master.getHost()
                         + ":" + master.getPort() + ": " + reply.getReason());

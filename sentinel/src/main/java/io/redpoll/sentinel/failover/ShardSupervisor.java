@@ -44,21 +44,21 @@ final class ShardSupervisor {
 
     private final String shardName;
     private final ControlGroup group;
-    private final Health health;
+    private final Health healthMonitor;
     private final Events events;
     private final Elections elections;
-    private final ReplicaReconfiguration reconfiguration;
+    private final ReplicaReconfiguration replicaReconfiguration;
     private final FailoverCounts failoverCounts;
     private final Function<Shard, Authority> authorityByShard;
     private final MonotonicClock clock;
 
     /// Not a lock, because a hand-over passes it to the thread of its election.
-    private final Semaphore actionPermit = new Semaphore(1);
+    private final Semaphore correctiveActionPermit = new Semaphore(1);
 
-    private final AtomicBoolean isActionStarting = new AtomicBoolean();
+    private final AtomicBoolean isCorrectiveActionStarting = new AtomicBoolean();
 
     /// The time of our last action. Older results of heartbeats do not show its effect.
-    private volatile long lastActionAtNs;
+    private volatile long lastMasterChangeAttemptAtNs;
 
     private volatile long retryAtNs;
     private volatile long retryDelayNs = RETRY_DELAY_NS_MIN;
@@ -68,56 +68,57 @@ final class ShardSupervisor {
     private volatile long lastElectedEpoch;
 
     /// When the supervisor began to wait for a node's return; null if it is not waiting.
-    private volatile @Nullable Long awaitingNodeSinceNs;
+    private volatile @Nullable Long awaitingDownNodeSinceNs;
 
-    /// @param changedAtNs when the group last changed its state, possibly for an action of the former leader
+    /// @param stateChangedAtNs when the group last changed its state, possibly for an action of the former leader
     ShardSupervisor(
             String shardName,
             ControlGroup group,
-            Health health,
+            Health healthMonitor,
             Events events,
             Elections elections,
-            ReplicaReconfiguration reconfiguration,
+            ReplicaReconfiguration replicaReconfiguration,
             FailoverCounts failoverCounts,
             Function<Shard, Authority> authorityByShard,
             MonotonicClock clock,
-            long changedAtNs) {
+            long stateChangedAtNs) {
         this.authorityByShard = authorityByShard;
         this.shardName = shardName;
         this.group = group;
-        this.health = health;
+        this.healthMonitor = healthMonitor;
         this.events = events;
         this.elections = elections;
-        this.reconfiguration = reconfiguration;
+        this.replicaReconfiguration = replicaReconfiguration;
         this.failoverCounts = failoverCounts;
         this.clock = clock;
-        this.lastActionAtNs = changedAtNs;
-        this.retryAtNs = lastActionAtNs;
+        this.lastMasterChangeAttemptAtNs = stateChangedAtNs;
+        this.retryAtNs = lastMasterChangeAttemptAtNs;
     }
 
     /// Checks the state of the shard, and starts any necessary action on another thread.
     ///
     /// @return whether the shard needs no attention
     boolean supervise(Shard shard) {
-        if (actionPermit.availablePermits() == 0) {
+        if (correctiveActionPermit.availablePermits() == 0) {
             return false;
         }
-        var target = group.state().aliasTarget(shard);
-        if (target.isPresent()) {
-            if (canCopyMasterToAlias(shard, target.get()) && clock.nowNs() - retryAtNs >= 0) {
-                startAction();
+        var aliasedShard = group.state().aliasedShard(shard);
+        if (aliasedShard.isPresent()) {
+            if (canCopyMasterToAlias(shard, aliasedShard.get()) && clock.nowNs() - retryAtNs >= 0) {
+                startCorrectiveAction();
             }
-            return target.get().epoch() == shard.epoch();
+            return aliasedShard.get().epoch() == shard.epoch();
         }
         switch (diagnose(shard)) {
             case HEALTHY -> {
                 lastWarning = "";
                 retryDelayNs = RETRY_DELAY_NS_MIN;
                 if (authorityByShard.apply(shard) != Authority.NONE) {
-                    reconfiguration.reconfigureStrayReplicas(shard, node -> verdictSinceLastAction(shard, node));
+                    replicaReconfiguration.reconfigureStrayReplicas(shard, node -> verdictSinceLastAction(shard, node));
                 }
-                if (isPreservedEpochSuperseded(shard) || changedShardId(shard).isPresent()) {
-                    startAction();
+                if (isPreservedEpochSuperseded(shard)
+                        || unrecordedShardId(shard).isPresent()) {
+                    startCorrectiveAction();
                 }
                 return true;
             }
@@ -131,7 +132,7 @@ final class ShardSupervisor {
                         + " cluster-cli failover --force NODE makes a replica lead with its old data");
             case ADOPT, ELECT, KEEP_MASTER, FAIL_OVER -> {
                 if (clock.nowNs() - retryAtNs >= 0) {
-                    startAction();
+                    startCorrectiveAction();
                 }
             }
         }
@@ -146,60 +147,62 @@ final class ShardSupervisor {
                 authorityByShard.apply(shard));
         if (diagnosis == Diagnosis.HEALTHY
                 || shard.nodes().stream()
-                        .allMatch(node -> health.verdictFor(node, shard).isSubjectivelyDown())) {
-            awaitingNodeSinceNs = null;
+                        .allMatch(node -> healthMonitor.verdictFor(node, shard).isSubjectivelyDown())) {
+            awaitingDownNodeSinceNs = null;
         }
-        if (diagnosis.afterWaitTimeout() == diagnosis) {
+        if (diagnosis.diagnosisAfterWaitTimeout() == diagnosis) {
             return diagnosis;
         }
-        var sinceNs = awaitingNodeSinceNs;
-        if (sinceNs == null) {
-            awaitingNodeSinceNs = clock.nowNs();
-            var awaited = diagnosis == Diagnosis.AWAIT_MASTER
+        var waitingSinceNs = awaitingDownNodeSinceNs;
+        if (waitingSinceNs == null) {
+            awaitingDownNodeSinceNs = clock.nowNs();
+            var awaitedDescription = diagnosis == Diagnosis.AWAIT_MASTER
                     ? "master " + shard.master().getHost() + ":"
                             + shard.master().getPort()
                     : "replicas that are down";
-            events.logNotice(shardName + " waits for its " + awaited + ", for "
+            events.logNotice(shardName + " waits for its " + awaitedDescription + ", for "
                     + TimeUnit.NANOSECONDS.toSeconds(NODE_RETURN_WAIT_NS_MAX)
                     + " s at most: the other nodes were down at the same time, and may lack the last writes");
             return diagnosis;
         }
-        return clock.nowNs() - sinceNs < NODE_RETURN_WAIT_NS_MAX ? diagnosis : diagnosis.afterWaitTimeout();
+        return clock.nowNs() - waitingSinceNs < NODE_RETURN_WAIT_NS_MAX
+                ? diagnosis
+                : diagnosis.diagnosisAfterWaitTimeout();
     }
 
     /// A master that this sentinel has never heard may have been active, and may have failed long ago.
     private Diagnosis.LastKnown lastKnownMasterState(Shard shard) {
-        var last = health.lastObservation(shard.master());
-        return last == null
+        var lastObservation = healthMonitor.lastObservation(shard.master());
+        return lastObservation == null
                 ? new Diagnosis.LastKnown(Long.MAX_VALUE, shard.epoch())
                 : new Diagnosis.LastKnown(
-                        TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.requestedAtNs()),
-                        Math.max(lastElectedEpoch, Diagnosis.dataEpoch(last.status())));
+                        TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - lastObservation.requestedAtNs()),
+                        Math.max(lastElectedEpoch, Diagnosis.dataEpoch(lastObservation.status())));
     }
 
     private Verdict verdictSinceLastAction(Shard shard, NodeEntry node) {
-        var verdict = health.verdictFor(node, shard);
-        var observation = verdict.observation();
-        return observation != null && observation.requestedAtNs() - lastActionAtNs < 0
+        var verdict = healthMonitor.verdictFor(node, shard);
+        var observation = verdict.freshObservation();
+        return observation != null && observation.requestedAtNs() - lastMasterChangeAttemptAtNs < 0
                 ? new Verdict(null, verdict.isSubjectivelyDown(), verdict.isObjectivelyDown())
                 : verdict;
     }
 
     /// Starts no second thread while the first one waits for a processor.
-    private void startAction() {
-        if (isActionStarting.compareAndSet(false, true)) {
+    private void startCorrectiveAction() {
+        if (isCorrectiveActionStarting.compareAndSet(false, true)) {
             try {
-                Thread.ofVirtual().name("supervisor of " + shardName).start(this::runAction);
+                Thread.ofVirtual().name("supervisor of " + shardName).start(this::runCorrectiveAction);
             } catch (RuntimeException | Error failure) {
-                isActionStarting.set(false); // the next check must try again
+                isCorrectiveActionStarting.set(false); // the next check must try again
                 throw failure;
             }
         }
     }
 
-    private void runAction() {
-        isActionStarting.set(false);
-        if (!actionPermit.tryAcquire()) {
+    private void runCorrectiveAction() {
+        isCorrectiveActionStarting.set(false);
+        if (!correctiveActionPermit.tryAcquire()) {
             return;
         }
         try {
@@ -207,15 +210,15 @@ final class ShardSupervisor {
             if (shard.isEmpty() || !group.isLeader()) {
                 return;
             }
-            var target = group.state().aliasTarget(shard.get());
-            if (target.isPresent()) {
-                copyMasterToAlias(shard.get(), target.get());
+            var aliasedShard = group.state().aliasedShard(shard.get());
+            if (aliasedShard.isPresent()) {
+                copyMasterToAlias(shard.get(), aliasedShard.get());
                 return;
             }
             switch (diagnose(shard.get())) {
                 case ADOPT -> adoptActiveMaster(shard.get());
                 case ELECT -> {
-                    if (canCommit(shard.get()) && diagnose(shard.get()) == Diagnosis.ELECT) {
+                    if (confirmLeadershipAndEpoch(shard.get()) && diagnose(shard.get()) == Diagnosis.ELECT) {
                         tryElectMaster(shard.get(), candidacyPreservingData(shard.get()));
                     }
                 }
@@ -232,35 +235,36 @@ final class ShardSupervisor {
         } catch (IOException failed) {
             scheduleRetry(String.valueOf(failed.getMessage()));
         } finally {
-            actionPermit.release();
+            correctiveActionPermit.release();
         }
     }
 
-    private boolean canCopyMasterToAlias(Shard alias, Shard target) {
-        var master = health.verdictFor(target.master(), target);
-        return target.epoch() > alias.epoch() && Diagnosis.hasActiveMaster(target, master, master.observation());
+    private boolean canCopyMasterToAlias(Shard alias, Shard aliasedShard) {
+        var masterVerdict = healthMonitor.verdictFor(aliasedShard.master(), aliasedShard);
+        return aliasedShard.epoch() > alias.epoch()
+                && Diagnosis.hasActiveMaster(aliasedShard, masterVerdict, masterVerdict.freshObservation());
     }
 
     /// Gives an alias the result of an election. Its own elections would compete with those of the other name.
-    private void copyMasterToAlias(Shard alias, Shard target) throws IOException {
-        if (!canCopyMasterToAlias(alias, target)) {
+    private void copyMasterToAlias(Shard alias, Shard aliasedShard) throws IOException {
+        if (!canCopyMasterToAlias(alias, aliasedShard)) {
             return;
         }
         retryAtNs = clock.nowNs() + RETRY_DELAY_NS_MIN; // in case the group refuses
-        for (var node : target.nodes()) {
+        for (var node : aliasedShard.nodes()) {
             if (alias.node(node.getId()).isEmpty()) {
                 group.commitAndAwaitApplied(ControlEntry.newBuilder()
                         .setLearn(Learn.newBuilder().setShard(shardName).setNode(node)));
             }
         }
-        lastActionAtNs = clock.nowNs();
-        adoptMaster(alias, target.master(), target.epoch());
+        lastMasterChangeAttemptAtNs = clock.nowNs();
+        adoptMaster(alias, aliasedShard.master(), aliasedShard.epoch());
     }
 
     private void adoptActiveMaster(Shard shard) throws IOException {
         var newMaster = Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
                 .orElse(shard.master());
-        var observation = health.verdictFor(newMaster, shard).observation();
+        var observation = healthMonitor.verdictFor(newMaster, shard).freshObservation();
         if (observation != null) {
             adoptMaster(shard, newMaster, observation.status().getPosition().getEpoch());
         }
@@ -283,29 +287,29 @@ final class ShardSupervisor {
     }
 
     /// The shard id that a monitored master reports while it is active, if the group's state has another one.
-    private Optional<String> changedShardId(Shard shard) {
+    private Optional<String> unrecordedShardId(Shard shard) {
         if (!shard.isStandalone() || clock.nowNs() - retryAtNs < 0) {
             return Optional.empty();
         }
-        return Optional.ofNullable(verdictSinceLastAction(shard, shard.master()).observation())
+        return Optional.ofNullable(verdictSinceLastAction(shard, shard.master()).freshObservation())
                 .map(Observation::status)
-                .filter(status -> Diagnosis.activeEpoch(status) == shard.epoch())
+                .filter(status -> Diagnosis.epochIfMaster(status) == shard.epoch())
                 .map(StatusReply::getShardId)
                 .filter(id -> !id.equals(shard.entry().getReportedId()));
     }
 
     private void recordShardId(Shard shard) throws IOException {
-        var id = changedShardId(shard);
-        if (id.isEmpty()) {
+        var newShardId = unrecordedShardId(shard);
+        if (newShardId.isEmpty()) {
             return;
         }
-        var identify = IdentifyShard.newBuilder()
+        var identifyChange = IdentifyShard.newBuilder()
                 .setShard(shardName)
                 .setEpoch(shard.epoch())
-                .setId(id.get());
-        if (group.commitAndAwaitApplied(ControlEntry.newBuilder().setIdentify(identify))
+                .setId(newShardId.get());
+        if (group.commitAndAwaitApplied(ControlEntry.newBuilder().setIdentify(identifyChange))
                 .getAccepted()) {
-            events.logNotice(shardName + " has the shard id " + id.get());
+            events.logNotice(shardName + " has the shard id " + newShardId.get());
         } else {
             retryAtNs = clock.nowNs() + RETRY_DELAY_NS_MAX;
         }
@@ -315,21 +319,22 @@ final class ShardSupervisor {
     /// replica's. First records in the group's state which data must be kept: if the election fails, the master may
     /// have stepped down, and another sentinel may run the next election.
     private void revertManualPromotion(Shard shard) throws IOException {
-        var observation = health.verdictFor(shard.master(), shard).observation();
+        var observation = healthMonitor.verdictFor(shard.master(), shard).freshObservation();
         if (observation == null) {
             return;
         }
         long epoch = observation.status().getPosition().getEpoch();
         commitEpochToPreserve(KeepData.newBuilder().setEpoch(epoch));
-        if (tryElectMaster(shard, Ballot.Candidacy.withDataUpTo(epoch))) {
+        if (tryElectMaster(shard, Ballot.Candidacy.withDataEpochAtMost(epoch))) {
             events.logNotice(
                     shardName + ": a replica had been made a master, for instance by REPLICAOF NO ONE, and becomes a"
                             + " replica again");
         }
     }
 
-    private void commitEpochToPreserve(KeepData.Builder keep) throws IOException {
-        var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setKeep(keep.setShard(shardName)));
+    private void commitEpochToPreserve(KeepData.Builder keepDataChange) throws IOException {
+        var outcome =
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setKeep(keepDataChange.setShard(shardName)));
         if (!outcome.getAccepted()) {
             throw new IOException("the group refused to keep the master's data: " + outcome.getReason());
         }
@@ -339,26 +344,26 @@ final class ShardSupervisor {
     /// nodes with that data can win. Any node can win if the master no longer has that data, for instance because
     /// it was restarted without an append-only file.
     private Ballot.Candidacy candidacyPreservingData(Shard shard) {
-        var observation = health.lastObservation(shard.master());
+        var observation = healthMonitor.lastObservation(shard.master());
         if (observation == null) {
             return Ballot.Candidacy.ANY_NODE;
         }
         long epoch = observation.status().getPosition().getEpoch();
-        boolean isKept = shard.entry().hasKeptEpoch()
+        boolean shouldPreserveMasterData = shard.entry().hasKeptEpoch()
                 ? epoch == shard.entry().getKeptEpoch()
                 : hasSteppedDownWithoutSuccessor(shard, observation.status());
-        return isKept ? Ballot.Candidacy.withDataUpTo(epoch) : Ballot.Candidacy.ANY_NODE;
+        return shouldPreserveMasterData ? Ballot.Candidacy.withDataEpochAtMost(epoch) : Ballot.Candidacy.ANY_NODE;
     }
 
     /// A monitored master steps down when a replica shows it a newer epoch, even if that comes from a manual promotion
     /// that was undone since.
-    private boolean hasSteppedDownWithoutSuccessor(Shard shard, StatusReply master) {
+    private boolean hasSteppedDownWithoutSuccessor(Shard shard, StatusReply masterStatus) {
         return shard.isStandalone()
                 && shard.strictReplicaCount() == 0
                 && authorityByShard.apply(shard) == Authority.FULL
-                && Diagnosis.isOrWasMaster(master)
-                && !master.getMissedMaster()
-                && Diagnosis.dataEpoch(master) == shard.epoch()
+                && Diagnosis.isOrWasMaster(masterStatus)
+                && !masterStatus.getMissedMaster()
+                && Diagnosis.dataEpoch(masterStatus) == shard.epoch()
                 && Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
                         .isEmpty();
     }
@@ -372,7 +377,9 @@ final class ShardSupervisor {
 
     private void failOver(Shard shard) throws IOException {
         events.publish("+try-failover", shard, shard.master());
-        if (!(health.hasCrashed(shard.master()) ? mayReplaceCrashedMaster(shard) : mayReplaceSilentMaster(shard))) {
+        if (!(healthMonitor.hasCrashed(shard.master())
+                ? mayReplaceCrashedMaster(shard)
+                : mayReplaceSilentMaster(shard))) {
             return;
         }
         events.publish("+elected-leader", shard, shard.master());
@@ -387,22 +394,22 @@ final class ShardSupervisor {
     private boolean mayReplaceCrashedMaster(Shard shard) throws IOException {
         return Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
                         .isEmpty()
-                || canCommit(shard);
+                || confirmLeadershipAndEpoch(shard);
     }
 
     /// A master that is silent may only be slow. Once a replica has promised a new epoch, the master needs an
     /// election to stay. So no node is asked unless an election can have a winner and can be committed.
     private boolean mayReplaceSilentMaster(Shard shard) throws IOException {
-        var obstacle = elections.reasonFailoverWouldFail(shard);
-        if (obstacle.isPresent()) {
-            scheduleRetry(obstacle.get());
+        var failureReason = elections.reasonFailoverWouldFail(shard);
+        if (failureReason.isPresent()) {
+            scheduleRetry(failureReason.get());
             events.publish("-failover-abort-no-good-slave", shard, shard.master());
             return false;
         }
-        if (!canCommit(shard)) {
+        if (!confirmLeadershipAndEpoch(shard)) {
             return false;
         }
-        if (!health.verdictFor(shard.master(), shard).isObjectivelyDown()) {
+        if (!healthMonitor.verdictFor(shard.master(), shard).isObjectivelyDown()) {
             events.publish("-failover-abort-master-is-back", shard, shard.master());
             return false;
         }
@@ -411,7 +418,7 @@ final class ShardSupervisor {
 
     /// Whether this sentinel could commit the result of an election. If it cannot, its election would leave the
     /// shard without a master. A Raft leader notices only after a timeout that it has lost its majority.
-    private boolean canCommit(Shard shard) throws IOException {
+    private boolean confirmLeadershipAndEpoch(Shard shard) throws IOException {
         elections.requireMajority();
         // The commit may have taken long, and another sentinel may have replaced the master meanwhile.
         return group.isLeader()
@@ -426,7 +433,7 @@ final class ShardSupervisor {
         try {
             result = elections.runElection(shard, candidacy);
         } finally {
-            lastActionAtNs = clock.nowNs();
+            lastMasterChangeAttemptAtNs = clock.nowNs();
         }
         var newMaster = result.master();
         if (newMaster == null) {
@@ -445,7 +452,8 @@ final class ShardSupervisor {
                 + result.epoch());
         group.state()
                 .shard(shardName)
-                .ifPresent(now -> reconfiguration.reconfigureAfterElection(now, result.replicas(), shard.master()));
+                .ifPresent(
+                        now -> replicaReconfiguration.reconfigureAfterElection(now, result.replicas(), shard.master()));
         return true;
     }
 
@@ -467,10 +475,10 @@ final class ShardSupervisor {
     ///
     /// @return the reason if it was not done; empty on success
     String handOver(HandOver handOver) throws IOException, InterruptedException {
-        if (!actionPermit.tryAcquire(HandOver.LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
+        if (!correctiveActionPermit.tryAcquire(HandOver.LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
             return "INPROG Failover already in progress";
         }
-        Future<Boolean> election = null;
+        Future<Boolean> electionResult = null;
         try {
             elections.requireMajority();
             var shard = group.state().shard(shardName);
@@ -480,37 +488,37 @@ final class ShardSupervisor {
             if (handOver.isAlreadyDone(shard.get())) {
                 return "";
             }
-            if (!handOver.tryPrepareSuccessor(shard.get())) {
+            if (!handOver.tryChooseAndSyncSuccessor(shard.get())) {
                 return handOver.failureReasonOr(lastWarning);
             }
-            election = startElection(shard.get(), handOver.candidacy());
-            return election.get(HAND_OVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            electionResult = startElection(shard.get(), handOver.candidacy());
+            return electionResult.get(HAND_OVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     ? ""
                     : handOver.failureReasonOr(lastWarning);
-        } catch (TimeoutException running) {
+        } catch (TimeoutException timeout) {
             return "the election has not ended yet, and continues";
         } catch (ExecutionException failed) {
             throw new IOException(ErrorText.of(failed), failed);
         } finally {
-            if (election == null) {
-                actionPermit.release();
+            if (electionResult == null) {
+                correctiveActionPermit.release();
             }
         }
     }
 
-    /// Runs an election on its own thread, which releases [#actionPermit] afterwards.
+    /// Runs an election on its own thread, which releases [#correctiveActionPermit] afterwards.
     private Future<Boolean> startElection(Shard shard, Ballot.Candidacy candidacy) {
-        var election = new FutureTask<>(() -> {
+        var electionTask = new FutureTask<>(() -> {
             try {
                 return tryElectMaster(shard, candidacy);
             } catch (RuntimeException bug) {
                 LOG.log(Level.SEVERE, "Internal error in an election of " + shardName, bug); // the caller may have left
                 throw bug;
             } finally {
-                actionPermit.release();
+                correctiveActionPermit.release();
             }
         });
-        Thread.ofVirtual().name("hand-over of " + shardName).start(election);
-        return election;
+        Thread.ofVirtual().name("hand-over of " + shardName).start(electionTask);
+        return electionTask;
     }
 }

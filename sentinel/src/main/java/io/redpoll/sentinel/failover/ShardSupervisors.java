@@ -34,22 +34,22 @@ public final class ShardSupervisors {
     /// For how many masters nodes are looked for at once, in each queue. Each search has one connection at a time.
     private static final int PARALLEL_DISCOVERIES_MAX = 8;
 
-    private static final long ROUND_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAINTENANCE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int END_LEASE_TIMEOUT_MS = 5_000;
 
     private final ControlGroup group;
     private final RpcChannels channels;
-    private final Health health;
+    private final Health healthMonitor;
     private final Events events;
     private final MonotonicClock clock;
-    private final LeaseGrants leases;
+    private final LeaseGrants leaseGrants;
     private final Elections elections;
     private final EarlyRaftElection earlyRaftElection;
     private final ReplicaDiscovery replicaDiscovery;
     private final VoterAgreements voterAgreements;
     private final FailoverCounts failoverCounts;
     private final Function<Shard, Authority> authorityByShard;
-    private final Map<String, ShardSupervisor> supervisors = new ConcurrentHashMap<>();
+    private final Map<String, ShardSupervisor> supervisorsByShardName = new ConcurrentHashMap<>();
     /// The names of the masters whose nodes are being looked for, or wait for that.
     private final Set<String> mastersInDiscovery = ConcurrentHashMap.newKeySet();
 
@@ -58,9 +58,9 @@ public final class ShardSupervisors {
 
     private final Semaphore discoveryPermits = new Semaphore(PARALLEL_DISCOVERIES_MAX, true);
     private final Semaphore slowDiscoveryPermits = new Semaphore(PARALLEL_DISCOVERIES_MAX, true);
-    private final AtomicBoolean isRoundRunning = new AtomicBoolean();
+    private final AtomicBoolean isMaintenanceRunning = new AtomicBoolean();
     private final Semaphore endLeasePermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax() / 4);
-    private long lastRoundAtNs;
+    private long lastMaintenanceAtNs;
     private volatile long stateChangedAtNs;
 
     /// The hash code of the addresses at which the last round has looked for nodes. A master may list many.
@@ -69,27 +69,27 @@ public final class ShardSupervisors {
     public ShardSupervisors(
             ControlGroup group,
             RpcChannels channels,
-            Health health,
+            Health healthMonitor,
             Events events,
             FailoverCounts failoverCounts,
             Function<Shard, Authority> authorityByShard,
             MonotonicClock clock,
-            String ownId) {
+            String ownSentinelId) {
         this.authorityByShard =
-                shard -> health.isMonitoredClusterNode(shard) ? Authority.NONE : authorityByShard.apply(shard);
+                shard -> healthMonitor.isMonitoredClusterNode(shard) ? Authority.NONE : authorityByShard.apply(shard);
         this.group = group;
         this.channels = channels;
-        this.health = health;
+        this.healthMonitor = healthMonitor;
         this.events = events;
         this.failoverCounts = failoverCounts;
         this.clock = clock;
-        this.lastRoundAtNs = clock.nowNs();
-        this.stateChangedAtNs = lastRoundAtNs;
-        this.leases = new LeaseGrants(group, health, events, clock);
-        this.elections = new Elections(group, channels, health, leases, events, clock, ownId);
-        this.earlyRaftElection = new EarlyRaftElection(group, health, events, clock);
-        this.voterAgreements = new VoterAgreements(group, channels, health, events, clock);
-        this.replicaDiscovery = new ReplicaDiscovery(group, channels, health, events, authorityByShard, clock);
+        this.lastMaintenanceAtNs = clock.nowNs();
+        this.stateChangedAtNs = lastMaintenanceAtNs;
+        this.leaseGrants = new LeaseGrants(group, healthMonitor, events, clock);
+        this.elections = new Elections(group, channels, healthMonitor, leaseGrants, events, clock, ownSentinelId);
+        this.earlyRaftElection = new EarlyRaftElection(group, healthMonitor, events, clock);
+        this.voterAgreements = new VoterAgreements(group, channels, healthMonitor, events, clock);
+        this.replicaDiscovery = new ReplicaDiscovery(group, channels, healthMonitor, events, authorityByShard, clock);
         group.addListener((before, after, entry) -> {
             stateChangedAtNs = clock.nowNs();
             failoverCounts.forgetRemovedShards(after);
@@ -107,51 +107,54 @@ public final class ShardSupervisors {
     ///
     /// @return whether a shard needs attention, so that the next call should come soon
     public boolean tick() {
-        if (!leases.refreshAndCheckLeadership()) {
-            supervisors.clear();
-            health.watchClosely(Set.of());
+        if (!leaseGrants.refreshAndCheckLeadership()) {
+            supervisorsByShardName.clear();
+            healthMonitor.watchClosely(Set.of());
             return earlyRaftElection.electIfLeaderCrashed();
         }
         earlyRaftElection.resignIfCutOff();
         var state = group.state();
-        var down = health.objectivelyDown();
-        var unhealthy = new HashSet<String>();
-        boolean needsRound = false;
+        var objectivelyDownNodeIds = healthMonitor.objectivelyDown();
+        var shardsToWatchClosely = new HashSet<String>();
+        boolean needsMaintenance = false;
         for (var shard : state.shards()) {
-            boolean isHealthy = supervisor(shard.name()).supervise(shard);
-            boolean isDue = hasOutdatedFailingFlag(shard, down) || isVoterAgreementDue(shard);
-            needsRound |= isDue;
-            if (!isHealthy || isDue || voterAgreements.isDueSoon(shard)) {
-                unhealthy.add(shard.name());
+            boolean isHealthy = findOrCreateSupervisor(shard.name()).supervise(shard);
+            boolean isMaintenanceDue =
+                    hasOutdatedFailingFlag(shard, objectivelyDownNodeIds) || isVoterAgreementDue(shard);
+            needsMaintenance |= isMaintenanceDue;
+            if (!isHealthy || isMaintenanceDue || voterAgreements.isRetryingQuickly(shard)) {
+                shardsToWatchClosely.add(shard.name());
             }
         }
-        leases.forgetRemovedShards();
-        supervisors.keySet().removeIf(name -> state.shard(name).isEmpty());
+        leaseGrants.forgetRemovedShards();
+        supervisorsByShardName.keySet().removeIf(name -> state.shard(name).isEmpty());
         mastersWithSlowDiscovery.removeIf(name -> state.shard(name).isEmpty());
-        var plain = state.shards().stream().filter(Shard::isStandalone).toList();
-        int candidates = plain.stream()
+        var standaloneShards =
+                state.shards().stream().filter(Shard::isStandalone).toList();
+        int candidateAddressesHash = standaloneShards.stream()
                 .mapToInt(replicaDiscovery::hashOfCandidateAddresses)
                 .reduce(0, (hash, next) -> 31 * hash + next);
-        if (candidates != lastCandidateAddressesHash) {
-            needsRound = true;
-            plain.forEach(shard -> unhealthy.add(shard.name()));
+        if (candidateAddressesHash != lastCandidateAddressesHash) {
+            needsMaintenance = true;
+            standaloneShards.forEach(shard -> shardsToWatchClosely.add(shard.name()));
         }
-        boolean isDiscoveryDue = clock.nowNs() - lastRoundAtNs >= ROUND_INTERVAL_NS && !plain.isEmpty();
-        if ((needsRound || isDiscoveryDue) && isRoundRunning.compareAndSet(false, true)) {
-            lastRoundAtNs = clock.nowNs();
-            lastCandidateAddressesHash = candidates;
+        boolean isDiscoveryDue =
+                clock.nowNs() - lastMaintenanceAtNs >= MAINTENANCE_INTERVAL_NS && !standaloneShards.isEmpty();
+        if ((needsMaintenance || isDiscoveryDue) && isMaintenanceRunning.compareAndSet(false, true)) {
+            lastMaintenanceAtNs = clock.nowNs();
+            lastCandidateAddressesHash = candidateAddressesHash;
             Thread.ofVirtual().name("round").start(() -> runMaintenanceRound(state));
         }
-        health.watchClosely(unhealthy);
-        return needsRound || !unhealthy.isEmpty();
+        healthMonitor.watchClosely(shardsToWatchClosely);
+        return needsMaintenance || !shardsToWatchClosely.isEmpty();
     }
 
     /// Tells a master that it needs no lease, unless it is monitored again or under another name.
     private void endLease(Shard shard) {
         try {
             if (group.isLeader()
-                    && group.state().shardOf(shard.master().getId()).isEmpty()) {
-                var ignored = channels.nodeStub(shard, shard.master(), END_LEASE_TIMEOUT_MS)
+                    && group.state().shardOfNode(shard.master().getId()).isEmpty()) {
+                var ignored = channels.shardNodeStub(shard, shard.master(), END_LEASE_TIMEOUT_MS)
                         .endLease(EndLeaseRequest.getDefaultInstance());
             }
         } catch (StatusRuntimeException unanswered) {
@@ -161,9 +164,10 @@ public final class ShardSupervisors {
         }
     }
 
-    private static boolean hasOutdatedFailingFlag(Shard shard, Set<String> down) {
+    private static boolean hasOutdatedFailingFlag(Shard shard, Set<String> objectivelyDownNodeIds) {
         return !shard.isStandalone()
-                && shard.nodes().stream().anyMatch(node -> node.getFailing() != down.contains(node.getId()));
+                && shard.nodes().stream()
+                        .anyMatch(node -> node.getFailing() != objectivelyDownNodeIds.contains(node.getId()));
     }
 
     /// A master that has agreed on its voters with another group must not get others from a group that cannot replace
@@ -171,14 +175,14 @@ public final class ShardSupervisors {
     private boolean isVoterAgreementDue(Shard shard) {
         if (!voterAgreements.isDue(shard)
                 || authorityByShard.apply(shard) == Authority.NONE
-                || group.state().aliasTarget(shard).isPresent()) {
+                || group.state().aliasedShard(shard).isPresent()) {
             return false;
         }
-        var master = health.lastObservation(shard.master());
+        var masterObservation = healthMonitor.lastObservation(shard.master());
         return shard.strictReplicaCount() > 0
                 || group.memberAddresses().size() >= shard.directives().quorum()
                 || !shard.isStandalone()
-                || (master != null && master.status().getStrictWaiting());
+                || (masterObservation != null && masterObservation.status().getStrictWaiting());
     }
 
     /// Why the nodes of a shard would not take part in a failover; empty if they would. May ask a node, and block.
@@ -186,8 +190,8 @@ public final class ShardSupervisors {
         return replicaDiscovery.refusalReason(shard);
     }
 
-    public Leases leases() {
-        return leases;
+    public Leases leaseGrants() {
+        return leaseGrants;
     }
 
     public VoterAgreements voterAgreements() {
@@ -198,13 +202,13 @@ public final class ShardSupervisors {
         return failoverCounts;
     }
 
-    private ShardSupervisor supervisor(String name) {
-        return supervisors.computeIfAbsent(
-                name,
+    private ShardSupervisor findOrCreateSupervisor(String shardName) {
+        return supervisorsByShardName.computeIfAbsent(
+                shardName,
                 added -> new ShardSupervisor(
                         added,
                         group,
-                        health,
+                        healthMonitor,
                         events,
                         elections,
                         new ReplicaReconfiguration(channels, events, clock),
@@ -226,44 +230,45 @@ public final class ShardSupervisors {
                     Thread.ofVirtual().name("discovery").start(() -> discoverNodes(shard.name()));
                 }
             }
-        } catch (IOException noAgreement) {
-            events.logNotice("could not record what was found: " + noAgreement.getMessage());
+        } catch (IOException consensusFailure) {
+            events.logNotice("could not record what was found: " + consensusFailure.getMessage());
         } finally {
-            isRoundRunning.set(false);
+            isMaintenanceRunning.set(false);
         }
     }
 
     /// Each master has its own thread, because silent replicas delay it.
-    private void discoverNodes(String name) {
-        boolean wasSlow = mastersWithSlowDiscovery.remove(name);
-        var permits = wasSlow ? slowDiscoveryPermits : discoveryPermits;
+    private void discoverNodes(String shardName) {
+        boolean didLastRunTimeOut = mastersWithSlowDiscovery.remove(shardName);
+        var permits = didLastRunTimeOut ? slowDiscoveryPermits : discoveryPermits;
         permits.acquireUninterruptibly();
         try {
-            var shard = group.state().shard(name).orElse(null);
-            if (shard != null && replicaDiscovery.discoverNodes(shard, wasSlow)) {
-                mastersWithSlowDiscovery.add(name);
+            var shard = group.state().shard(shardName).orElse(null);
+            if (shard != null && replicaDiscovery.discoverNodes(shard, didLastRunTimeOut)) {
+                mastersWithSlowDiscovery.add(shardName);
             }
-        } catch (IOException noAgreement) {
-            events.logNotice("could not record what was found: " + noAgreement.getMessage());
+        } catch (IOException consensusFailure) {
+            events.logNotice("could not record what was found: " + consensusFailure.getMessage());
         } finally {
             permits.release();
-            mastersInDiscovery.remove(name);
+            mastersInDiscovery.remove(shardName);
         }
     }
 
     /// Marks all nodes that are down, or all that are up again, with one entry.
-    private void updateFailingFlags(ControlState state, boolean failing) throws IOException {
-        var down = health.objectivelyDown();
-        var ids = state.map().getNodesList().stream()
-                .filter(node -> node.getFailing() != failing && down.contains(node.getId()) == failing)
+    private void updateFailingFlags(ControlState state, boolean isFailing) throws IOException {
+        var objectivelyDownNodeIds = healthMonitor.objectivelyDown();
+        var nodeIdsToMark = state.map().getNodesList().stream()
+                .filter(node ->
+                        node.getFailing() != isFailing && objectivelyDownNodeIds.contains(node.getId()) == isFailing)
                 .map(NodeEntry::getId)
                 .toList();
-        if (!ids.isEmpty()) {
+        if (!nodeIdsToMark.isEmpty()) {
             group.commitAndAwaitApplied(ControlEntry.newBuilder()
                     .setMark(MarkNode.newBuilder()
-                            .setNodeId(ids.getFirst())
-                            .addAllMoreNodeIds(ids.subList(1, ids.size()))
-                            .setFailing(failing)));
+                            .setNodeId(nodeIdsToMark.getFirst())
+                            .addAllMoreNodeIds(nodeIdsToMark.subList(1, nodeIdsToMark.size()))
+                            .setFailing(isFailing)));
         }
     }
 
@@ -273,7 +278,7 @@ public final class ShardSupervisors {
             return request;
         }
         boolean isMaster = group.state()
-                .shardOf(request.getNodeId())
+                .shardOfNode(request.getNodeId())
                 .filter(shard -> shard.master().getId().equals(request.getNodeId()))
                 .isPresent();
         return request.toBuilder()
@@ -291,35 +296,35 @@ public final class ShardSupervisors {
                     .setReason("this sentinel does not lead the group")
                     .build();
         }
-        var shard = group.state().shardOf(request.getNodeId());
+        var shard = group.state().shardOfNode(request.getNodeId());
         if (shard.isEmpty()) {
             return refusalReply("Unknown node " + request.getNodeId());
         }
-        if (health.isMonitoredClusterNode(shard.get())) {
+        if (healthMonitor.isMonitoredClusterNode(shard.get())) {
             return refusalReply("the master is in cluster mode, use CLUSTER FAILOVER");
         }
-        var name = shard.get().name();
+        var shardName = shard.get().name();
         try {
             var handOver = new HandOver(group::state, channels, request, clock);
-            var reason = supervisor(name).handOver(handOver);
-            failoverCounts.recordHandOver(reason.isEmpty());
-            if (reason.isEmpty() && !handOver.dataLossWarning().isEmpty()) {
-                events.logNotice(name + ": forced failover: " + handOver.dataLossWarning());
+            var failureReason = findOrCreateSupervisor(shardName).handOver(handOver);
+            failoverCounts.recordHandOver(failureReason.isEmpty());
+            if (failureReason.isEmpty() && !handOver.dataLossWarning().isEmpty()) {
+                events.logNotice(shardName + ": forced failover: " + handOver.dataLossWarning());
             }
-            var after = group.state().shard(name);
-            if (after.isEmpty()) {
+            var shardAfterHandOver = group.state().shard(shardName);
+            if (shardAfterHandOver.isEmpty()) {
                 return refusalReply("the master was removed meanwhile");
             }
-            var master = after.get().master().getId();
+            var masterId = shardAfterHandOver.get().master().getId();
             return HandOverReply.newBuilder()
-                    .setDone(reason.isEmpty())
-                    .setReason(reason)
-                    .setMaster(master)
+                    .setDone(failureReason.isEmpty())
+                    .setReason(failureReason)
+                    .setMaster(masterId)
                     .setLoss(handOver.dataLossWarning())
                     .build();
         } catch (IOException failed) {
             return refusalReply(String.valueOf(failed.getMessage()));
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             return refusalReply("this sentinel is shutting down");
         }
     }

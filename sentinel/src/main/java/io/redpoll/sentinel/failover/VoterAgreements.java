@@ -37,38 +37,39 @@ public final class VoterAgreements {
 
     private final ControlGroup group;
     private final RpcChannels channels;
-    private final Health health;
+    private final Health healthMonitor;
     private final Events events;
     private final MonotonicClock clock;
 
     /// By the name of the shard.
     private final Map<String, Question> lastRequestsByShard = new ConcurrentHashMap<>();
 
-    VoterAgreements(ControlGroup group, RpcChannels channels, Health health, Events events, MonotonicClock clock) {
+    VoterAgreements(
+            ControlGroup group, RpcChannels channels, Health healthMonitor, Events events, MonotonicClock clock) {
         this.group = group;
         this.channels = channels;
-        this.health = health;
+        this.healthMonitor = healthMonitor;
         this.events = events;
         this.clock = clock;
     }
 
     /// Whether a master and the sentinels have something to agree on.
     ///
-    /// @param master the master's last status
-    public static boolean needsAgreement(Shard shard, StatusReply master) {
+    /// @param masterStatus the master's last status
+    public static boolean needsAgreement(Shard shard, StatusReply masterStatus) {
         var entry = shard.entry();
-        boolean isChanging = entry.getJoiningCount() > 0
+        boolean areVotersChanging = entry.getJoiningCount() > 0
                 || entry.getLeavingCount() > 0
-                || master.getVotersVersion() != entry.getVotersVersion();
-        return Diagnosis.activeEpoch(master) >= shard.epoch()
-                && (master.getStrictWaiting()
-                        || master.getStrictReplicas() != shard.strictReplicaCount()
-                        || (shard.strictReplicaCount() > 0 && isChanging));
+                || masterStatus.getVotersVersion() != entry.getVotersVersion();
+        return Diagnosis.epochIfMaster(masterStatus) >= shard.epoch()
+                && (masterStatus.getStrictWaiting()
+                        || masterStatus.getStrictReplicas() != shard.strictReplicaCount()
+                        || (shard.strictReplicaCount() > 0 && areVotersChanging));
     }
 
     /// Whether the shard's master is to be asked now.
     boolean isDue(Shard shard) {
-        var observation = health.verdictFor(shard.master(), shard).observation();
+        var observation = healthMonitor.verdictFor(shard.master(), shard).freshObservation();
         if (observation == null || !needsAgreement(shard, observation.status())) {
             lastRequestsByShard.remove(shard.name());
             return false;
@@ -80,7 +81,7 @@ public final class VoterAgreements {
 
     /// Whether the shard's master is to be asked again in less than the usual time between two ticks. A replica that
     /// joins needs only milliseconds if there is little data.
-    boolean isDueSoon(Shard shard) {
+    boolean isRetryingQuickly(Shard shard) {
         return lastRequest(shard)
                 .filter(last -> last.retryDelayNs() < RETRY_DELAY_NS_MAX)
                 .isPresent();
@@ -97,77 +98,78 @@ public final class VoterAgreements {
 
     /// Asks the master, and commits its reply if that changes the shard. Blocks until both are done.
     void agreeOnVoters(Shard shard) throws IOException {
-        long pauseNs = lastRequest(shard)
+        long retryDelayNs = lastRequest(shard)
                 .map(last -> Math.min(RETRY_DELAY_NS_MAX, last.retryDelayNs() * 2))
                 .orElse(RETRY_DELAY_NS_MIN);
         try {
             askMasterAndCommitVoters(shard);
         } finally {
             lastRequestsByShard.put(
-                    shard.name(), new Question(shard.entry().getVotersVersion(), clock.nowNs(), pauseNs));
+                    shard.name(), new Question(shard.entry().getVotersVersion(), clock.nowNs(), retryDelayNs));
         }
     }
 
     private void askMasterAndCommitVoters(Shard shard) throws IOException {
-        ControlEntry.Builder report;
+        ControlEntry.Builder agreementEntry;
         try {
-            report = shard.voterAgreementEntry(
-                    channels.nodeStub(shard, shard.master(), REPLY_TIMEOUT_MS).agree(shard.voterAgreementRequest()));
+            agreementEntry = shard.voterAgreementEntry(channels.shardNodeStub(shard, shard.master(), REPLY_TIMEOUT_MS)
+                    .agree(shard.voterAgreementRequest()));
         } catch (StatusRuntimeException unanswered) {
             return; // the health checks report a master that does not answer
         }
-        if (group.state().isChangedBy(report.build())
-                && group.commitAndAwaitApplied(report).getAccepted()) {
-            group.state().shard(shard.name()).ifPresent(now -> logChanges(shard, now));
+        if (group.state().isChangedBy(agreementEntry.build())
+                && group.commitAndAwaitApplied(agreementEntry).getAccepted()) {
+            group.state().shard(shard.name()).ifPresent(now -> logVoterChanges(shard, now));
         }
     }
 
-    private void logChanges(Shard before, Shard now) {
-        if (now.strictReplicaCount() == before.strictReplicaCount()
-                && now.voterIds().equals(before.voterIds())) {
+    private void logVoterChanges(Shard shardBefore, Shard shardAfter) {
+        if (shardAfter.strictReplicaCount() == shardBefore.strictReplicaCount()
+                && shardAfter.voterIds().equals(shardBefore.voterIds())) {
             return;
         }
         events.logNotice(
-                now.strictReplicaCount() == 0
-                        ? now.name() + " no longer replicates strictly: writes can be lost in a failover"
+                shardAfter.strictReplicaCount() == 0
+                        ? shardAfter.name() + " no longer replicates strictly: writes can be lost in a failover"
                         : "%s replicates strictly: %d of its replicas have each acknowledged write, and an election needs %d of its %d voters"
                                 .formatted(
-                                        now.name(),
-                                        now.strictReplicaCount(),
-                                        now.votesNeeded(),
-                                        now.voterIds().size()));
+                                        shardAfter.name(),
+                                        shardAfter.strictReplicaCount(),
+                                        shardAfter.votesNeeded(),
+                                        shardAfter.voterIds().size()));
     }
 
     /// Waits until voters that were marked as leaving have left their shard. If that takes too long, it cancels their
     /// removal, because the master may need them to acknowledge writes.
     ///
-    /// @param before the shard when they were marked, or earlier
+    /// @param shardBefore the shard when they were marked, or earlier
     /// @return why they have not left; empty if they have
     /// @throws IOException if the group does not answer; the removal then continues
-    public Optional<String> awaitVoterRemoval(ShardEntry before, List<String> leaving) throws IOException {
-        var name = before.getName();
-        long versionBefore = before.getVotersVersion();
-        var refusal = "replication-mode strict: the master of " + name + " has not confirmed that the other"
+    public Optional<String> awaitVoterRemoval(ShardEntry shardBefore, List<String> leavingNodeIds) throws IOException {
+        var shardName = shardBefore.getName();
+        long votersVersionBefore = shardBefore.getVotersVersion();
+        var refusal = "replication-mode strict: the master of " + shardName + " has not confirmed that the other"
                 + " nodes have all acknowledged writes. The replica was not removed. Try again when the master and the"
                 + " other replicas are connected and have caught up";
-        long beganNs = clock.nowNs();
-        while (clock.nowNs() - beganNs < VOTER_REMOVAL_TIMEOUT_NS) {
-            var shard = group.state().shard(name).orElse(null);
+        long startedAtNs = clock.nowNs();
+        while (clock.nowNs() - startedAtNs < VOTER_REMOVAL_TIMEOUT_NS) {
+            var shard = group.state().shard(shardName).orElse(null);
             if (shard == null) {
                 return Optional.empty();
             }
-            if (shard.entry().getVotersVersion() > versionBefore
-                    && leaving.stream().noneMatch(shard::isLeaving)) {
+            if (shard.entry().getVotersVersion() > votersVersionBefore
+                    && leavingNodeIds.stream().noneMatch(shard::isLeavingVoter)) {
                 // Outside a cluster, a replica that is running is found again at once.
-                boolean hasLeft = shard.isStandalone() || leaving.stream().noneMatch(shard.nodeIds()::contains);
+                boolean hasLeft =
+                        shard.isStandalone() || leavingNodeIds.stream().noneMatch(shard.nodeIds()::contains);
                 return hasLeft ? Optional.empty() : Optional.of(refusal);
             }
             askMasterAndCommitVoters(shard);
             clock.parkNs(this, RETRY_DELAY_NS_MIN);
         }
-        var cancel = CancelRemoval.newBuilder().setShard(name).addAllNodeIds(leaving);
+        var cancelRemoval = CancelRemoval.newBuilder().setShard(shardName).addAllNodeIds(leavingNodeIds);
         boolean isCancelled = group.commitAndAwaitApplied(
-                        ControlEntry.newBuilder().setCancelRemoval(cancel))
+                        ControlEntry.newBuilder().setCancelRemoval(cancelRemoval))
                 .getAccepted();
         return isCancelled ? Optional.of(refusal) : Optional.empty();
     }

@@ -28,55 +28,55 @@ final class CrashDetector {
     /// ends, its port may still accept connections and close them.
     private static final long SUSPICION_DURATION_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private int failureCount;
+    private int consecutiveFailureCount;
     private long failingSinceNs;
-    private int refusalCount;
+    private int consecutiveRefusalCount;
     private long refusedSinceNs;
-    private volatile boolean hasAnswered;
-    private volatile boolean isSuspect;
+    private volatile boolean hasEverAnswered;
+    private volatile boolean isCrashSuspected;
     private volatile boolean hasCrashed;
 
     /// Called when the peer has answered.
     void recordReply() {
-        hasAnswered = true;
-        failureCount = 0;
-        refusalCount = 0;
-        isSuspect = false;
+        hasEverAnswered = true;
+        consecutiveFailureCount = 0;
+        consecutiveRefusalCount = 0;
+        isCrashSuspected = false;
         hasCrashed = false;
     }
 
     /// Called when a connection has ended, or could not be opened.
     ///
-    /// @param isRefused whether the peer's machine refused it
-    /// @return whether [#isSuspect()] or [#hasCrashed()] has changed
-    boolean recordFailure(boolean isRefused, long nowNs) {
-        boolean wasSuspect = isSuspect;
-        boolean wasGone = hasCrashed;
-        if (failureCount++ == 0) {
+    /// @param wasConnectionRefused whether the peer's machine refused it
+    /// @return whether [#isCrashSuspected()] or [#hasCrashed()] has changed
+    boolean recordFailure(boolean wasConnectionRefused, long nowNs) {
+        boolean wasSuspect = isCrashSuspected;
+        boolean hadCrashed = hasCrashed;
+        if (consecutiveFailureCount++ == 0) {
             failingSinceNs = nowNs;
         }
-        refusalCount = isRefused ? refusalCount + 1 : 0;
-        if (refusalCount == 1) {
+        consecutiveRefusalCount = wasConnectionRefused ? consecutiveRefusalCount + 1 : 0;
+        if (consecutiveRefusalCount == 1) {
             refusedSinceNs = nowNs;
         }
         // This result is kept until the peer answers, even if its machine fails, too.
-        hasCrashed |= hasAnswered
-                && refusalCount >= REFUSALS_FOR_CRASH_MIN
+        hasCrashed |= hasEverAnswered
+                && consecutiveRefusalCount >= REFUSALS_FOR_CRASH_MIN
                 && nowNs - refusedSinceNs >= CRASH_CONFIRMATION_NS;
-        isSuspect = hasAnswered && !hasCrashed && nowNs - failingSinceNs < SUSPICION_DURATION_NS_MAX;
-        return isSuspect != wasSuspect || hasCrashed != wasGone;
+        isCrashSuspected = hasEverAnswered && !hasCrashed && nowNs - failingSinceNs < SUSPICION_DURATION_NS_MAX;
+        return isCrashSuspected != wasSuspect || hasCrashed != hadCrashed;
     }
 
     /// Ends a suspicion that no further failure has ended, because the peer has accepted a connection and is silent.
     void endSuspicionIfDue(long nowNs) {
-        if (isSuspect && nowNs - failingSinceNs >= SUSPICION_DURATION_NS_MAX) {
-            isSuspect = false;
+        if (isCrashSuspected && nowNs - failingSinceNs >= SUSPICION_DURATION_NS_MAX) {
+            isCrashSuspected = false;
         }
     }
 
     /// Whether to connect again soon, because the peer's process may have ended.
-    boolean isSuspect() {
-        return isSuspect;
+    boolean isCrashSuspected() {
+        return isCrashSuspected;
     }
 
     /// Whether the peer's process has ended.

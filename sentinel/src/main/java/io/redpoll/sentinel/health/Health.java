@@ -42,7 +42,7 @@ public final class Health implements AutoCloseable {
     private static final long NS_PER_MS = 1_000_000;
 
     /// If this process is delayed for longer than this, the delay is logged.
-    private static final long LOGGED_DELAY_NS_MIN = 500 * NS_PER_MS;
+    private static final long LOGGED_TICK_DELAY_NS_MIN = 500 * NS_PER_MS;
 
     /// The interval of the checks while a reply is missing.
     private static final long SUSPECT_CHECK_INTERVAL_NS = 10 * NS_PER_MS;
@@ -73,14 +73,14 @@ public final class Health implements AutoCloseable {
     private static final long SLOW_OPINION_POLL_AFTER_NS = 5_000 * NS_PER_MS;
 
     private final Supplier<ControlState> currentState;
-    private final SentinelEntry ownEntry;
-    private final Probes probes;
+    private final SentinelEntry ownSentinelEntry;
+    private final Probes probeFactory;
     private final Events events;
     private final MonotonicClock clock;
-    private final Runnable onChange;
+    private final Runnable onHealthChange;
     private final SuspendAwareClock suspendAwareClock;
     private final Opinions opinions;
-    private final Map<String, WatchedNode> watchedNodes = new ConcurrentHashMap<>();
+    private final Map<String, WatchedNode> watchedNodesByKey = new ConcurrentHashMap<>();
     private final long startedAtNs;
 
     private @Nullable ControlState lastSeenState;
@@ -90,7 +90,7 @@ public final class Health implements AutoCloseable {
     private final Set<WatchedNode> nodesAwaitingConnect = new LinkedHashSet<>();
 
     /// When the first request went to each new node that has not answered yet.
-    private final Map<WatchedNode, Long> connectingSinceNs = new HashMap<>();
+    private final Map<WatchedNode, Long> connectingSinceNsByNode = new HashMap<>();
 
     /// The names of the shards that need attention.
     private Set<String> closelyWatchedShards = Set.of();
@@ -98,22 +98,22 @@ public final class Health implements AutoCloseable {
     /// The period of the requests to their nodes.
     private long fastPingPeriodNs = FAST_PING_PERIOD_NS;
 
-    /// @param onChange called when the next [#tick()] should run at once; on the event loop
+    /// @param onHealthChange called when the next [#tick()] should run at once; on the event loop
     public Health(
             Supplier<ControlState> currentState,
-            SentinelEntry ownEntry,
-            Probes probes,
+            SentinelEntry ownSentinelEntry,
+            Probes probeFactory,
             Events events,
             MonotonicClock clock,
-            Runnable onChange) {
+            Runnable onHealthChange) {
         this.currentState = currentState;
-        this.ownEntry = ownEntry;
-        this.probes = probes;
+        this.ownSentinelEntry = ownSentinelEntry;
+        this.probeFactory = probeFactory;
         this.events = events;
         this.clock = clock;
-        this.onChange = onChange;
+        this.onHealthChange = onHealthChange;
         this.suspendAwareClock = new SuspendAwareClock(clock);
-        this.opinions = new Opinions(clock, suspendAwareClock, probes, onChange, this::canonicalNodeKey);
+        this.opinions = new Opinions(clock, suspendAwareClock, probeFactory, onHealthChange, this::canonicalNodeKey);
         this.startedAtNs = clock.nowNs();
     }
 
@@ -121,9 +121,9 @@ public final class Health implements AutoCloseable {
     ///
     /// @return nanoseconds until the next call is due; the caller may also call earlier
     public long tick() {
-        long lateNs = suspendAwareClock.beginTick();
-        if (lateNs > LOGGED_DELAY_NS_MIN) {
-            events.logNotice("was suspended or got no processor time for " + TimeUnit.NANOSECONDS.toMillis(lateNs)
+        long tickDelayNs = suspendAwareClock.beginTick();
+        if (tickDelayNs > LOGGED_TICK_DELAY_NS_MIN) {
+            events.logNotice("was suspended or got no processor time for " + TimeUnit.NANOSECONDS.toMillis(tickDelayNs)
                     + " ms: missing replies in this time are ignored");
         }
         var state = currentState.get();
@@ -132,16 +132,16 @@ public final class Health implements AutoCloseable {
             lastSeenState = state;
         }
         connectToQueuedNodes();
-        for (var node : watchedNodes.values()) {
+        for (var node : watchedNodesByKey.values()) {
             if (!nodesAwaitingConnect.contains(node)) {
                 node.tick(pingPeriodNsMax(node));
             }
         }
         detectOwnNetworkOutage();
-        watchedNodes.values().forEach(this::updateSubjectiveDown);
-        watchedNodes.values().forEach(this::logMissingPermission);
+        watchedNodesByKey.values().forEach(this::updateSubjectiveDown);
+        watchedNodesByKey.values().forEach(this::logMissingPermission);
         opinions.tick(opinionPollPeriodNs());
-        watchedNodes.values().forEach(this::updateObjectiveDown);
+        watchedNodesByKey.values().forEach(this::updateObjectiveDown);
         long pauseNs = nextTickDelayNs();
         suspendAwareClock.planNextTick(pauseNs);
         return pauseNs;
@@ -164,79 +164,86 @@ public final class Health implements AutoCloseable {
             return;
         }
         long nowNs = suspendAwareClock.nowNs();
-        connectingSinceNs
+        connectingSinceNsByNode
                 .entrySet()
-                .removeIf(entry -> entry.getKey().observation() != null
+                .removeIf(entry -> entry.getKey().lastObservation() != null
                         || entry.getKey().hasConnectionFailed()
                         || nowNs - entry.getValue() > CONNECT_WAIT_NS_MAX);
-        var next = nodesAwaitingConnect.stream()
+        var nodesToConnect = nodesAwaitingConnect.stream()
                 .sorted(Comparator.comparing(node -> node.node().getFailing())) // these may not answer
-                .limit(CONCURRENT_CONNECTS_MAX - connectingSinceNs.size())
+                .limit(CONCURRENT_CONNECTS_MAX - connectingSinceNsByNode.size())
                 .toList();
-        for (var node : next) {
+        for (var node : nodesToConnect) {
             nodesAwaitingConnect.remove(node);
-            connectingSinceNs.put(node, nowNs);
+            connectingSinceNsByNode.put(node, nowNs);
         }
     }
 
     /// Begins to monitor new nodes, and stops monitoring those that were removed or have moved.
     private void updateWatchedNodes(ControlState state) {
-        var known = new HashSet<String>();
+        var currentNodeKeys = new HashSet<String>();
         for (var shard : state.shards()) {
-            var target = state.aliasTarget(shard);
+            var aliasedShard = state.aliasedShard(shard);
             for (var node : shard.nodes()) {
                 if (node.getPort() == 0
-                        || target.flatMap(other -> other.node(node.getId())).isPresent()) {
+                        || aliasedShard
+                                .flatMap(other -> other.node(node.getId()))
+                                .isPresent()) {
                     continue;
                 }
-                known.add(key(node));
-                var watched = watchedNodes.get(key(node));
-                if (watched != null && haveSameAddress(watched.node(), node)) {
-                    watched.update(shard, node);
+                currentNodeKeys.add(key(node));
+                var watchedNode = watchedNodesByKey.get(key(node));
+                if (watchedNode != null && haveSameAddress(watchedNode.node(), node)) {
+                    watchedNode.update(shard, node);
                     continue;
                 }
-                if (watched != null) {
-                    watched.close();
+                if (watchedNode != null) {
+                    watchedNode.close();
                 }
-                var added = new WatchedNode(shard, node, clock, suspendAwareClock, probes, onChange);
-                watchedNodes.put(key(node), added);
-                nodesAwaitingConnect.add(added);
+                var newWatchedNode =
+                        new WatchedNode(shard, node, clock, suspendAwareClock, probeFactory, onHealthChange);
+                watchedNodesByKey.put(key(node), newWatchedNode);
+                nodesAwaitingConnect.add(newWatchedNode);
             }
         }
-        watchedNodes.entrySet().removeIf(entry -> {
-            boolean gone = !known.contains(entry.getKey());
-            if (gone) {
+        watchedNodesByKey.entrySet().removeIf(entry -> {
+            boolean isRemoved = !currentNodeKeys.contains(entry.getKey());
+            if (isRemoved) {
                 entry.getValue().close();
             }
-            return gone;
+            return isRemoved;
         });
-        nodesAwaitingConnect.removeIf(node -> !node.equals(watchedNodes.get(key(node.node()))));
+        nodesAwaitingConnect.removeIf(node -> !node.equals(watchedNodesByKey.get(key(node.node()))));
         opinions.setOtherSentinels(state.sentinels().stream()
-                .filter(sentinel -> !sentinel.getId().equals(ownEntry.getId()))
+                .filter(sentinel -> !sentinel.getId().equals(ownSentinelEntry.getId()))
                 .toList());
     }
 
-    private static boolean haveSameAddress(NodeEntry a, NodeEntry b) {
-        return a.getHost().equals(b.getHost())
-                && a.getPort() == b.getPort()
-                && a.getTlsPort() == b.getTlsPort()
-                && a.getPeerPort() == b.getPeerPort();
+    private static boolean haveSameAddress(NodeEntry firstNode, NodeEntry secondNode) {
+        return firstNode.getHost().equals(secondNode.getHost())
+                && firstNode.getPort() == secondNode.getPort()
+                && firstNode.getTlsPort() == secondNode.getTlsPort()
+                && firstNode.getPeerPort() == secondNode.getPeerPort();
     }
 
     private void detectOwnNetworkOutage() {
-        boolean isRestored = nodesSilentInOutage.stream().anyMatch(node -> !isCutOff(node));
-        var silent = watchedNodes.values().stream().filter(Health::isCutOff).collect(Collectors.toSet());
-        if (isRestored && !silent.isEmpty()) {
-            silent.forEach(WatchedNode::restartTimeoutOnce);
+        boolean isNetworkRestored = nodesSilentInOutage.stream().anyMatch(node -> !seemsUnreachable(node));
+        var silentNodes = watchedNodesByKey.values().stream()
+                .filter(Health::seemsUnreachable)
+                .collect(Collectors.toSet());
+        if (isNetworkRestored && !silentNodes.isEmpty()) {
+            silentNodes.forEach(WatchedNode::restartTimeoutOncePerSilence);
             events.logNotice("the network works again: most nodes had not answered, and the first ones answer now."
                     + " Restarting the timeout of the other "
-                    + silent.size() + " nodes");
+                    + silentNodes.size() + " nodes");
         }
         nodesSilentInOutage =
-                !isRestored && watchedNodes.size() > 1 && 2 * silent.size() > watchedNodes.size() ? silent : Set.of();
+                !isNetworkRestored && watchedNodesByKey.size() > 1 && 2 * silentNodes.size() > watchedNodesByKey.size()
+                        ? silentNodes
+                        : Set.of();
     }
 
-    private static boolean isCutOff(WatchedNode node) {
+    private static boolean seemsUnreachable(WatchedNode node) {
         return !node.isConnectionRefused() && node.silenceNs() > node.downAfterNs() / 2;
     }
 
@@ -251,17 +258,17 @@ public final class Health implements AutoCloseable {
     }
 
     private void logMissingPermission(WatchedNode node) {
-        var refusal = node.missingPermission();
-        if (!refusal.isEmpty() && !refusal.equals(node.loggedRefusal)) {
+        var refusal = node.failoverPermissionError();
+        if (!refusal.isEmpty() && !refusal.equals(node.lastLoggedPermissionError)) {
             events.logNotice("Cannot change the role of " + node.node().getHost() + ":"
                     + node.node().getPort() + " in a failover: " + refusal);
         }
-        node.loggedRefusal = refusal;
+        node.lastLoggedPermissionError = refusal;
     }
 
     private long opinionPollPeriodNs() {
         long periodNs = SENTINEL_PING_PERIOD_MS * NS_PER_MS;
-        for (var node : watchedNodes.values()) {
+        for (var node : watchedNodesByKey.values()) {
             if (node.down) {
                 boolean isSettled =
                         node.objectivelyDown || clock.nowNs() - node.downSinceNs > SLOW_OPINION_POLL_AFTER_NS;
@@ -297,7 +304,7 @@ public final class Health implements AutoCloseable {
         }
         long nowNs = clock.nowNs();
         long pauseNs = nodesAwaitingConnect.isEmpty() ? opinionPollPeriodNs() : suspectCheckIntervalNs();
-        for (var node : watchedNodes.values()) {
+        for (var node : watchedNodesByKey.values()) {
             long periodNs = Math.min(node.pingPeriodNs(), pingPeriodNsMax(node));
             pauseNs = Math.min(pauseNs, periodNs - Math.floorMod(nowNs, periodNs));
             boolean isSuspect = node.down
@@ -312,64 +319,66 @@ public final class Health implements AutoCloseable {
 
     /// Longer in a large cluster, because each check looks at all nodes.
     private long suspectCheckIntervalNs() {
-        return Math.max(SUSPECT_CHECK_INTERVAL_NS, watchedNodes.size() * SUSPECT_CHECK_NS_PER_NODE);
+        return Math.max(SUSPECT_CHECK_INTERVAL_NS, watchedNodesByKey.size() * SUSPECT_CHECK_NS_PER_NODE);
     }
 
     /// The state of a node of a shard.
     public Verdict verdictFor(NodeEntry node, Shard shard) {
-        var watched = watchedNodes.get(key(node));
-        return watched == null
+        var watchedNode = watchedNodesByKey.get(key(node));
+        return watchedNode == null
                 ? Verdict.UNKNOWN
-                : new Verdict(watched.freshObservation(), watched.down, watched.objectivelyDown);
+                : new Verdict(watchedNode.freshObservation(), watchedNode.down, watchedNode.objectivelyDown);
     }
 
     /// Whether the node is down, and another one has answered at its address.
-    public boolean isReplaced(NodeEntry node) {
-        var watched = watchedNodes.get(key(node));
-        return watched != null && watched.down && watched.isOtherNodeAtAddress;
+    public boolean isReplacedByOtherNode(NodeEntry node) {
+        var watchedNode = watchedNodesByKey.get(key(node));
+        return watchedNode != null && watchedNode.down && watchedNode.isOtherNodeAtAddress;
     }
 
     /// Whether the node's process has ended, and no other one has answered since.
     public boolean hasCrashed(NodeEntry node) {
-        var watched = watchedNodes.get(key(node));
-        return watched != null && watched.hasCrashed();
+        var watchedNode = watchedNodesByKey.get(key(node));
+        return watchedNode != null && watchedNode.hasCrashed();
     }
 
     /// The node's last reply, however old; null if there was none.
     public @Nullable Observation lastObservation(NodeEntry node) {
-        var watched = watchedNodes.get(key(node));
-        return watched == null ? null : watched.observation();
+        var watchedNode = watchedNodesByKey.get(key(node));
+        return watchedNode == null ? null : watchedNode.lastObservation();
     }
 
     /// Whether `sentinel monitor` names a master in cluster mode, about which only its cluster may decide.
     public boolean isMonitoredClusterNode(Shard shard) {
-        var last = shard.isStandalone() ? lastObservation(shard.master()) : null;
-        return last != null && last.status().getClusterEnabled();
+        var lastObservation = shard.isStandalone() ? lastObservation(shard.master()) : null;
+        return lastObservation != null && lastObservation.status().getClusterEnabled();
     }
 
     /// Why a node does not let this sentinel change its role, with the directive to change; empty if it does.
     public String refusalReason(NodeEntry node) {
-        var watched = watchedNodes.get(key(node));
-        return watched == null ? "" : watched.refusalReason();
+        var watchedNode = watchedNodesByKey.get(key(node));
+        return watchedNode == null ? "" : watchedNode.refusalReason();
     }
 
     /// How long the node has been silent, and how long it has been down (0: it is not).
     public Silence silenceOf(NodeEntry node) {
-        var watched = watchedNodes.get(key(node));
-        if (watched == null) {
+        var watchedNode = watchedNodesByKey.get(key(node));
+        if (watchedNode == null) {
             return new Silence(0, 0);
         }
         return new Silence(
-                TimeUnit.NANOSECONDS.toMillis(watched.lastReplyAgeNs()),
-                watched.down ? Math.max(1, TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - watched.downSinceNs)) : 0);
+                TimeUnit.NANOSECONDS.toMillis(watchedNode.lastReplyAgeNs()),
+                watchedNode.down
+                        ? Math.max(1, TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - watchedNode.downSinceNs))
+                        : 0);
     }
 
     public record Silence(long silentMs, long downMs) {}
 
     /// The last INFO replication from a node outside a cluster; its text is empty if there is none.
     public ReplicationInfo replicationInfo(NodeEntry node) {
-        var watched = watchedNodes.get(key(node));
-        return watched == null ? ReplicationInfo.NONE : watched.replicationInfo();
+        var watchedNode = watchedNodesByKey.get(key(node));
+        return watchedNode == null ? ReplicationInfo.NONE : watchedNode.replicationInfo();
     }
 
     /// Why another sentinel refuses this one, with the directive to change; empty if it does not.
@@ -378,9 +387,9 @@ public final class Health implements AutoCloseable {
     }
 
     /// The time since another sentinel's last reply.
-    public long sentinelSilenceMs(String id) {
-        long age = opinions.lastReplyAgeMs(id);
-        return age >= 0 ? age : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - startedAtNs);
+    public long sentinelSilenceMs(String sentinelId) {
+        long lastReplyAgeMs = opinions.lastReplyAgeMs(sentinelId);
+        return lastReplyAgeMs >= 0 ? lastReplyAgeMs : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - startedAtNs);
     }
 
     /// The other sentinels whose processes have ended.
@@ -390,7 +399,7 @@ public final class Health implements AutoCloseable {
 
     /// Whether the process of a master has ended in the last few seconds, and a quorum considers that master down.
     public boolean hasCrashedMaster() {
-        return watchedNodes.values().stream()
+        return watchedNodesByKey.values().stream()
                 .filter(node -> node.isMaster() && node.objectivelyDown && node.hasCrashed())
                 .anyMatch(node -> clock.nowNs() - node.downSinceNs < SLOW_OPINION_POLL_AFTER_NS);
     }
@@ -398,7 +407,7 @@ public final class Health implements AutoCloseable {
     /// A node that has been down for some seconds, although a majority of the sentinels reach it; empty if there is
     /// none.
     public Optional<NodeEntry> nodeReachableOnlyByOthers() {
-        return watchedNodes.values().stream()
+        return watchedNodesByKey.values().stream()
                 .filter(node -> node.down && clock.nowNs() - node.downSinceNs > SLOW_OPINION_POLL_AFTER_NS)
                 .map(WatchedNode::node)
                 .filter(node -> opinions.isMajority(sentinelsReaching(node).size()))
@@ -412,7 +421,7 @@ public final class Health implements AutoCloseable {
 
     /// The nodes that are down, for requests of other sentinels.
     public List<String> down() {
-        return watchedNodes.entrySet().stream()
+        return watchedNodesByKey.entrySet().stream()
                 .filter(entry -> entry.getValue().down)
                 .map(Map.Entry::getKey)
                 .toList();
@@ -420,14 +429,14 @@ public final class Health implements AutoCloseable {
 
     /// Ids of the nodes that are down according to a quorum.
     public Set<String> objectivelyDown() {
-        return watchedNodes.entrySet().stream()
+        return watchedNodesByKey.entrySet().stream()
                 .filter(entry -> entry.getValue().objectivelyDown)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
 
     private Optional<String> canonicalNodeKey(String key) {
-        return Optional.ofNullable(watchedNodes.get(key)).map(watched -> key(watched.node()));
+        return Optional.ofNullable(watchedNodesByKey.get(key)).map(watched -> key(watched.node()));
     }
 
     private static String key(NodeEntry node) {
@@ -437,7 +446,7 @@ public final class Health implements AutoCloseable {
     /// Must be called on the event loop.
     @Override
     public void close() {
-        watchedNodes.values().forEach(WatchedNode::close);
+        watchedNodesByKey.values().forEach(WatchedNode::close);
         opinions.close();
     }
 }

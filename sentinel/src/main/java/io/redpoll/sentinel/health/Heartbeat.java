@@ -19,13 +19,13 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     private final MonotonicClock clock;
     private final SuspendAwareClock suspendAwareClock;
-    private final Predicate<R> replyHandler;
+    private final Predicate<R> tryAcceptReply;
     private final Runnable onConnectionFailure;
     private final Probe probe;
     private final CrashDetector crashDetector = new CrashDetector();
 
     private boolean isRequestInFlight;
-    private boolean isRetryDue;
+    private boolean isImmediateRequestDue;
     private boolean wasTimeoutRestarted;
 
     private volatile long lastRequestAtNs;
@@ -42,22 +42,22 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     private volatile String refusalReason = "";
 
     /// @param probeFactory creates the probe
-    /// @param replyHandler processes a reply; returns false if it comes from another process and must be ignored
+    /// @param tryAcceptReply processes a reply; returns false if it comes from another process and must be ignored
     /// @param onConnectionFailure called when a connection fails, and when the peer's process has or may have
     ///     ended
     Heartbeat(
             MonotonicClock clock,
             SuspendAwareClock suspendAwareClock,
             Function<Probe.Listener<R>, Probe> probeFactory,
-            Predicate<R> replyHandler,
+            Predicate<R> tryAcceptReply,
             Runnable onConnectionFailure) {
         this.clock = clock;
         this.suspendAwareClock = suspendAwareClock;
-        this.replyHandler = replyHandler;
+        this.tryAcceptReply = tryAcceptReply;
         this.onConnectionFailure = onConnectionFailure;
         this.lastReplyAtNs = suspendAwareClock.nowNs();
         this.probe = probeFactory.apply(this);
-        this.isRetryDue = true;
+        this.isImmediateRequestDue = true;
     }
 
     /// Sends a request if it is due. All heartbeats of this machine are sent at the same time, so that a peer that gets
@@ -65,27 +65,29 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     void tick(long usualPeriodNs) {
         long nowNs = clock.nowNs();
         crashDetector.endSuspicionIfDue(suspendAwareClock.nowNs());
-        long periodNs =
-                crashDetector.isSuspect() ? Math.min(usualPeriodNs, CrashDetector.RECONNECT_DELAY_NS) : usualPeriodNs;
+        long periodNs = crashDetector.isCrashSuspected()
+                ? Math.min(usualPeriodNs, CrashDetector.RECONNECT_DELAY_NS)
+                : usualPeriodNs;
         if (isRequestInFlight && nowNs - lastRequestAtNs > REPLY_TIMEOUT_NS) {
             probe.resetConnection();
             isFirstRequestPending = false;
             isRequestInFlight = false;
-            isRetryDue = true;
+            isImmediateRequestDue = true;
         }
-        boolean isDue = isRetryDue || Math.floorDiv(nowNs, periodNs) != Math.floorDiv(lastRequestAtNs, periodNs);
-        if (isDue && !isRequestInFlight) {
+        boolean isRequestDue =
+                isImmediateRequestDue || Math.floorDiv(nowNs, periodNs) != Math.floorDiv(lastRequestAtNs, periodNs);
+        if (isRequestDue && !isRequestInFlight) {
             isRequestInFlight = true;
-            isRetryDue = false;
+            isImmediateRequestDue = false;
             lastRequestAtNs = nowNs;
-            markSilent();
+            startSilenceIfNotStarted();
             probe.sendRequest();
         }
     }
 
     /// Sends the next request as soon as the last one is answered.
-    void scheduleNextRequest() {
-        isRetryDue = true;
+    void sendRequestAtNextTick() {
+        isImmediateRequestDue = true;
     }
 
     /// When the last request was sent.
@@ -93,7 +95,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         return lastRequestAtNs;
     }
 
-    private void markSilent() {
+    private void startSilenceIfNotStarted() {
         if (!isSilent) {
             silentSinceNs = suspendAwareClock.nowNs();
             isSilent = true;
@@ -107,7 +109,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
         crashDetector.recordReply();
         refusalReason = "";
-        if (replyHandler.test(reply)) {
+        if (tryAcceptReply.test(reply)) {
             lastReplyAtNs = suspendAwareClock.nowNs();
             wasTimeoutRestarted = false;
             isSilent = false;
@@ -117,19 +119,19 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     }
 
     @Override
-    public void onDisconnect(boolean refused) {
+    public void onDisconnect(boolean wasConnectionRefused) {
         boolean wasIdle = !isRequestInFlight;
         isFirstRequestPending = false;
         isRequestInFlight = false;
 
-        isConnectionRefused = refused;
+        isConnectionRefused = wasConnectionRefused;
         hasConnectionFailed = true;
-        markSilent();
-        boolean hasChanged = crashDetector.recordFailure(refused, suspendAwareClock.nowNs());
+        startSilenceIfNotStarted();
+        boolean hasCrashStateChanged = crashDetector.recordFailure(wasConnectionRefused, suspendAwareClock.nowNs());
         // Limit the rate of retries, because a peer with too many clients replies with an error and disconnects every
         // time.
-        isRetryDue |= wasIdle && clock.nowNs() - lastRequestAtNs >= CrashDetector.RECONNECT_DELAY_NS;
-        if (isRetryDue || hasChanged) {
+        isImmediateRequestDue |= wasIdle && clock.nowNs() - lastRequestAtNs >= CrashDetector.RECONNECT_DELAY_NS;
+        if (isImmediateRequestDue || hasCrashStateChanged) {
             onConnectionFailure.run();
         }
     }
@@ -151,10 +153,10 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     /// How long the peer has been silent; 0 if no reply is missing, or if the first one may still come.
     ///
-    /// @param graceNs how far to backdate the silence, because the peer may have failed before this was noticed
-    long silenceNs(long graceNs) {
+    /// @param backdateNs how far to backdate the silence, because the peer may have failed before this was noticed
+    long silenceNs(long backdateNs) {
         return isSilent && !isFirstRequestPending
-                ? Math.max(0, suspendAwareClock.nowNs() - Math.max(lastReplyAtNs, silentSinceNs - graceNs))
+                ? Math.max(0, suspendAwareClock.nowNs() - Math.max(lastReplyAtNs, silentSinceNs - backdateNs))
                 : 0;
     }
 
@@ -174,7 +176,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     /// Whether the peer's process may have ended, which will be known soon.
     boolean mayHaveCrashed() {
-        return crashDetector.isSuspect();
+        return crashDetector.isCrashSuspected();
     }
 
     /// Whether the peer's process has ended: its machine has refused connections for long enough.
@@ -183,7 +185,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     }
 
     /// Like [#restartTimeout()], but at most once between two replies.
-    void restartTimeoutOnce() {
+    void restartTimeoutOncePerSilence() {
         if (!wasTimeoutRestarted) {
             wasTimeoutRestarted = true;
             restartTimeout();

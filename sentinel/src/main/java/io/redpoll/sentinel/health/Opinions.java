@@ -24,9 +24,9 @@ final class Opinions implements AutoCloseable {
 
     private final MonotonicClock clock;
     private final SuspendAwareClock suspendAwareClock;
-    private final Probes probes;
+    private final Probes probeFactory;
     private final Runnable onConnectionFailure;
-    private final Function<String, Optional<String>> canonicalNodeKey;
+    private final Function<String, Optional<String>> nodeKeyCanonicalizer;
     private final Map<SentinelEntry, Other> otherSentinels = new ConcurrentHashMap<>();
 
     private final class Other {
@@ -37,16 +37,16 @@ final class Opinions implements AutoCloseable {
             heartbeat = new Heartbeat<>(
                     clock,
                     suspendAwareClock,
-                    listener -> probes.newOpinionsProbe(sentinel, listener),
+                    listener -> probeFactory.newOpinionsProbe(sentinel, listener),
                     this::recordOpinion,
                     onConnectionFailure);
         }
 
         private boolean recordOpinion(OpinionsReply reply) {
-            var down = reply.getDownList().stream()
-                    .flatMap(node -> canonicalNodeKey.apply(node).stream())
+            var downNodeKeys = reply.getDownList().stream()
+                    .flatMap(node -> nodeKeyCanonicalizer.apply(node).stream())
                     .collect(Collectors.toSet());
-            lastOpinion = new Opinion(down, heartbeat.lastRequestAtNs());
+            lastOpinion = new Opinion(downNodeKeys, heartbeat.lastRequestAtNs());
             return true;
         }
     }
@@ -55,29 +55,29 @@ final class Opinions implements AutoCloseable {
     private record Opinion(Set<String> downNodeKeys, long requestedAtNs) {}
 
     /// @param onConnectionFailure called when a connection fails, and when a sentinel has or may have crashed
-    /// @param canonicalNodeKey returns this sentinel's copy of a node's key, so that no text of a reply is kept;
-    ///     empty for a node that it does not monitor
+    /// @param nodeKeyCanonicalizer returns this sentinel's copy of a node's key, so that no text of a reply is
+    ///     kept; empty for a node that it does not monitor
     Opinions(
             MonotonicClock clock,
             SuspendAwareClock suspendAwareClock,
-            Probes probes,
+            Probes probeFactory,
             Runnable onConnectionFailure,
-            Function<String, Optional<String>> canonicalNodeKey) {
-        this.canonicalNodeKey = canonicalNodeKey;
+            Function<String, Optional<String>> nodeKeyCanonicalizer) {
+        this.nodeKeyCanonicalizer = nodeKeyCanonicalizer;
         this.clock = clock;
         this.suspendAwareClock = suspendAwareClock;
-        this.probes = probes;
+        this.probeFactory = probeFactory;
         this.onConnectionFailure = onConnectionFailure;
     }
 
     /// Sets the other sentinels.
     void setOtherSentinels(Collection<SentinelEntry> sentinels) {
         otherSentinels.entrySet().removeIf(entry -> {
-            boolean gone = !sentinels.contains(entry.getKey());
-            if (gone) {
+            boolean isRemoved = !sentinels.contains(entry.getKey());
+            if (isRemoved) {
                 entry.getValue().heartbeat.close();
             }
-            return gone;
+            return isRemoved;
         });
         sentinels.forEach(sentinel -> otherSentinels.computeIfAbsent(sentinel, Other::new));
     }
@@ -88,9 +88,9 @@ final class Opinions implements AutoCloseable {
     }
 
     /// The time since the request to which a sentinel last replied; −1 if it never did.
-    long lastReplyAgeMs(String id) {
+    long lastReplyAgeMs(String sentinelId) {
         return otherSentinels.entrySet().stream()
-                .filter(entry -> entry.getKey().getId().equals(id))
+                .filter(entry -> entry.getKey().getId().equals(sentinelId))
                 .map(entry -> entry.getValue().lastOpinion)
                 .mapToLong(
                         last -> last == null ? -1 : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.requestedAtNs()))
@@ -100,8 +100,8 @@ final class Opinions implements AutoCloseable {
 
     /// Why another sentinel refuses this one; empty if it does not.
     String refusalReason(SentinelEntry sentinel) {
-        var other = otherSentinels.get(sentinel);
-        return other == null ? "" : other.heartbeat.refusalReason();
+        var otherSentinel = otherSentinels.get(sentinel);
+        return otherSentinel == null ? "" : otherSentinel.heartbeat.refusalReason();
     }
 
     /// The sentinels whose processes have ended.
@@ -129,16 +129,18 @@ final class Opinions implements AutoCloseable {
     }
 
     /// Whether this many are a majority of all sentinels.
-    boolean isMajority(int count) {
-        return 2 * count > otherSentinels.size() + 1;
+    boolean isMajority(int sentinelCount) {
+        return 2 * sentinelCount > otherSentinels.size() + 1;
     }
 
     private List<SentinelEntry> sentinelsWithOpinion(Predicate<Opinion> condition) {
-        long now = clock.nowNs();
+        long nowNs = clock.nowNs();
         return otherSentinels.entrySet().stream()
                 .filter(entry -> {
-                    var last = entry.getValue().lastOpinion;
-                    return last != null && now - last.requestedAtNs() < OPINION_AGE_NS_MAX && condition.test(last);
+                    var lastOpinion = entry.getValue().lastOpinion;
+                    return lastOpinion != null
+                            && nowNs - lastOpinion.requestedAtNs() < OPINION_AGE_NS_MAX
+                            && condition.test(lastOpinion);
                 })
                 .map(Map.Entry::getKey)
                 .toList();

@@ -22,17 +22,17 @@ public final class ReplicationInfo {
 
     static final ReplicationInfo NONE = new ReplicationInfo("");
 
-    private final String text;
-    private final int replicasHash;
+    private final String infoText;
+    private final int replicaAddressesHash;
 
-    ReplicationInfo(String text) {
-        this.text = text;
-        replicasHash =
+    ReplicationInfo(String infoText) {
+        this.infoText = infoText;
+        replicaAddressesHash =
                 replicaLines().mapToInt(line -> line.group().hashCode()).reduce(0, (all, next) -> 31 * all + next);
     }
 
-    public String text() {
-        return text;
+    public String infoText() {
+        return infoText;
     }
 
     /// The addresses of the first 256 replicas, without ids. Parses the text, so the event loop must not call it.
@@ -41,23 +41,23 @@ public final class ReplicationInfo {
     }
 
     /// Changes when [#replicas()] does.
-    public int replicasHash() {
-        return replicasHash;
+    public int replicaAddressesHash() {
+        return replicaAddressesHash;
     }
 
     /// The address of a replica's master, without its id.
     public Optional<NodeEntry> master() {
-        return MASTER_PATTERN.matcher(text).results().findFirst().map(ReplicationInfo::toNodeEntry);
+        return MASTER_PATTERN.matcher(infoText).results().findFirst().map(ReplicationInfo::toNodeEntry);
     }
 
     private Stream<MatchResult> replicaLines() {
-        return REPLICA_PATTERN.matcher(text).results().limit(REPLICAS_MAX);
+        return REPLICA_PATTERN.matcher(infoText).results().limit(REPLICAS_MAX);
     }
 
-    private static NodeEntry toNodeEntry(MatchResult hostAndPort) {
-        int port = Integer.parseInt(hostAndPort.group(2));
+    private static NodeEntry toNodeEntry(MatchResult hostAndPortMatch) {
+        int port = Integer.parseInt(hostAndPortMatch.group(2));
         return NodeEntry.newBuilder()
-                .setHost(hostAndPort.group(1))
+                .setHost(hostAndPortMatch.group(1))
                 .setPort(port)
                 .setPeerPort(port)
                 .build();

@@ -12,7 +12,7 @@ final class SuspendAwareClock {
     private static final long TIMER_TOLERANCE_NS = 2_000_000;
 
     private final MonotonicClock clock;
-    private volatile long totalDelayNs;
+    private volatile long totalSuspendedNs;
     private volatile long nextTickAtNs;
 
     SuspendAwareClock(MonotonicClock clock) {
@@ -23,7 +23,7 @@ final class SuspendAwareClock {
     /// The current time of this clock. It stops at the moment when the event loop is due to run and continues when
     /// the loop runs. So a reply that is read before the delayed loop runs does not count as late.
     long nowNs() {
-        return nextTickAtNs + Math.min(clock.nowNs() - nextTickAtNs, TIMER_TOLERANCE_NS) - totalDelayNs;
+        return nextTickAtNs + Math.min(clock.nowNs() - nextTickAtNs, TIMER_TOLERANCE_NS) - totalSuspendedNs;
     }
 
     /// Sets when the event loop should run again.
@@ -36,10 +36,10 @@ final class SuspendAwareClock {
     /// @return by how many nanoseconds the run is late
     long beginTick() {
         long nowNs = clock.nowNs();
-        long lateNs = Math.max(0, nowNs - nextTickAtNs - TIMER_TOLERANCE_NS);
-        long delayedSoFarNs = totalDelayNs;
+        long tickDelayNs = Math.max(0, nowNs - nextTickAtNs - TIMER_TOLERANCE_NS);
+        long suspendedSoFarNs = totalSuspendedNs;
         nextTickAtNs = nowNs;
-        totalDelayNs = delayedSoFarNs + lateNs;
-        return lateNs;
+        totalSuspendedNs = suspendedSoFarNs + tickDelayNs;
+        return tickDelayNs;
     }
 }

@@ -20,19 +20,19 @@ final class WatchedNode implements AutoCloseable {
     /// How many PINGs are sent for each gRPC request while there is no problem.
     private static final int PINGS_PER_STATUS_REQUEST = 4;
 
-    private static final long PERIOD_MS_MIN = 20;
-    private static final long PERIOD_MS_MAX = 1_000;
+    private static final long PING_PERIOD_MS_MIN = 20;
+    private static final long PING_PERIOD_MS_MAX = 1_000;
     private static final long INFO_PERIOD_MS = 1_000;
 
     private final MonotonicClock clock;
-    private final Runnable onChange;
+    private final Runnable onHealthChange;
     private final Heartbeat<StatusReply> statusHeartbeat;
     private final Heartbeat<String> pingHeartbeat;
     private final @Nullable Heartbeat<String> infoHeartbeat;
 
     private volatile Shard shard;
     private volatile NodeEntry node;
-    private volatile @Nullable Observation observation;
+    private volatile @Nullable Observation lastObservation;
     private volatile ReplicationInfo replicationInfo = ReplicationInfo.NONE;
     volatile boolean down;
     volatile boolean objectivelyDown;
@@ -42,37 +42,37 @@ final class WatchedNode implements AutoCloseable {
     volatile boolean isOtherNodeAtAddress;
 
     /// The last refusal to change the role that was logged.
-    String loggedRefusal = "";
+    String lastLoggedPermissionError = "";
 
-    /// @param onChange called when the node's role has changed, or when its connection fails
+    /// @param onHealthChange called when the node's role has changed, or when its connection fails
     WatchedNode(
             Shard shard,
             NodeEntry node,
             MonotonicClock clock,
             SuspendAwareClock suspendAwareClock,
-            Probes probes,
-            Runnable onChange) {
+            Probes probeFactory,
+            Runnable onHealthChange) {
         this.shard = shard;
         this.node = node;
         this.clock = clock;
-        this.onChange = onChange;
+        this.onHealthChange = onHealthChange;
         statusHeartbeat = new Heartbeat<>(
                 clock,
                 suspendAwareClock,
-                listener -> probes.newStatusProbe(node, this::shard, listener),
+                listener -> probeFactory.newStatusProbe(node, this::shard, listener),
                 this::onStatusReply,
-                onChange);
+                onHealthChange);
         pingHeartbeat = new Heartbeat<>(
                 clock,
                 suspendAwareClock,
-                listener -> probes.newPingProbe(node, this::directives, listener),
+                listener -> probeFactory.newPingProbe(node, this::directives, listener),
                 reply -> true,
-                onChange);
+                onHealthChange);
         infoHeartbeat = shard.isStandalone()
                 ? new Heartbeat<>(
                         clock,
                         suspendAwareClock,
-                        listener -> probes.newInfoProbe(node, this::shard, listener),
+                        listener -> probeFactory.newInfoProbe(node, this::shard, listener),
                         this::onInfoReply,
                         () -> {})
                 : null;
@@ -98,11 +98,11 @@ final class WatchedNode implements AutoCloseable {
     void update(Shard newShard, NodeEntry newNode) {
         if (!newShard.directives().equals(shard.directives())) {
             restartTimeout();
-            statusHeartbeat.scheduleNextRequest(); // the request tells the node the duration of its write lease
+            statusHeartbeat.sendRequestAtNextTick(); // the request tells the node the duration of its write lease
         }
         shard = newShard;
         node = newNode;
-        if (replicationInfo.text().length() > Probes.infoBytesMax(node, shard)) {
+        if (replicationInfo.infoText().length() > Probes.infoReplyBytesMax(node, shard)) {
             replicationInfo =
                     ReplicationInfo.NONE; // until the next reply; otherwise each former master could keep a long one
         }
@@ -114,27 +114,27 @@ final class WatchedNode implements AutoCloseable {
         if (isOtherNodeAtAddress) {
             return false;
         }
-        var before = observation;
-        observation = new Observation(reply, statusHeartbeat.lastRequestAtNs());
-        if (before == null || !hasSameReplicationState(before.status(), reply)) {
-            onChange.run();
+        var previousObservation = lastObservation;
+        lastObservation = new Observation(reply, statusHeartbeat.lastRequestAtNs());
+        if (previousObservation == null || !hasSameReplicationState(previousObservation.status(), reply)) {
+            onHealthChange.run();
         }
         return true;
     }
 
-    private static boolean hasSameReplicationState(StatusReply a, StatusReply b) {
-        return a.getRole() == b.getRole()
-                && a.getPromisedEpoch() == b.getPromisedEpoch()
-                && a.getMasterId().equals(b.getMasterId())
-                && a.getCaughtUp() == b.getCaughtUp()
-                && a.getLinkUp() == b.getLinkUp();
+    private static boolean hasSameReplicationState(StatusReply firstStatus, StatusReply secondStatus) {
+        return firstStatus.getRole() == secondStatus.getRole()
+                && firstStatus.getPromisedEpoch() == secondStatus.getPromisedEpoch()
+                && firstStatus.getMasterId().equals(secondStatus.getMasterId())
+                && firstStatus.getCaughtUp() == secondStatus.getCaughtUp()
+                && firstStatus.getLinkUp() == secondStatus.getLinkUp();
     }
 
     private boolean onInfoReply(String reply) {
-        boolean isFirst = replicationInfo.text().isEmpty();
+        boolean isFirstInfoReply = replicationInfo.infoText().isEmpty();
         replicationInfo = new ReplicationInfo(reply);
-        if (isFirst) {
-            onChange.run();
+        if (isFirstInfoReply) {
+            onHealthChange.run();
         }
         return true;
     }
@@ -157,7 +157,7 @@ final class WatchedNode implements AutoCloseable {
 
     /// The usual period of PING.
     long pingPeriodNs() {
-        return Math.clamp(directives().downAfterMs(), PERIOD_MS_MIN, PERIOD_MS_MAX) * NS_PER_MS;
+        return Math.clamp(directives().downAfterMs(), PING_PERIOD_MS_MIN, PING_PERIOD_MS_MAX) * NS_PER_MS;
     }
 
     /// How long the node has not answered on one of its connections.
@@ -191,28 +191,29 @@ final class WatchedNode implements AutoCloseable {
 
     /// Whether the node may have crashed, which will be known soon.
     boolean mayHaveCrashed() {
-        return directives().detectsCrashes() && (statusHeartbeat.mayHaveCrashed() || pingHeartbeat.mayHaveCrashed());
+        return directives().isCrashDetectionEnabled()
+                && (statusHeartbeat.mayHaveCrashed() || pingHeartbeat.mayHaveCrashed());
     }
 
     /// Whether the node's process has ended: both connections are refused.
     boolean hasCrashed() {
-        return directives().detectsCrashes() && statusHeartbeat.hasCrashed() && pingHeartbeat.hasCrashed();
+        return directives().isCrashDetectionEnabled() && statusHeartbeat.hasCrashed() && pingHeartbeat.hasCrashed();
     }
 
     /// Why the node does not let this sentinel change its role; empty if it does, or if that is not known.
     String refusalReason() {
-        var login = statusHeartbeat.refusalReason();
-        return login.isEmpty() ? missingPermission() : login;
+        var loginRefusal = statusHeartbeat.refusalReason();
+        return loginRefusal.isEmpty() ? failoverPermissionError() : loginRefusal;
     }
 
-    String missingPermission() {
-        var last = observation;
-        return last == null ? "" : last.status().getFailoverRefusal();
+    String failoverPermissionError() {
+        var latestObservation = lastObservation;
+        return latestObservation == null ? "" : latestObservation.status().getFailoverRefusal();
     }
 
-    void restartTimeoutOnce() {
-        statusHeartbeat.restartTimeoutOnce();
-        pingHeartbeat.restartTimeoutOnce();
+    void restartTimeoutOncePerSilence() {
+        statusHeartbeat.restartTimeoutOncePerSilence();
+        pingHeartbeat.restartTimeoutOncePerSilence();
     }
 
     private void restartTimeout() {
@@ -222,21 +223,21 @@ final class WatchedNode implements AutoCloseable {
 
     /// The last reply of this node.
     @Nullable
-    Observation observation() {
-        return observation;
+    Observation lastObservation() {
+        return lastObservation;
     }
 
-    /// Like [#observation()], but null if the reply is older than about one interval of the regular requests, or
-    /// if the node may have been restarted since.
+    /// Like [#lastObservation()], but null if the reply is older than about one interval of the regular requests,
+    /// or if the node may have been restarted since.
     @Nullable
     Observation freshObservation() {
-        var last = observation;
-        if (last == null || statusHeartbeat.hasConnectionFailed()) {
+        var latestObservation = lastObservation;
+        if (latestObservation == null || statusHeartbeat.hasConnectionFailed()) {
             return null;
         }
-        return clock.nowNs() - last.requestedAtNs()
+        return clock.nowNs() - latestObservation.requestedAtNs()
                         < Math.max(200 * NS_PER_MS, (PINGS_PER_STATUS_REQUEST + 1) * pingPeriodNs())
-                ? last
+                ? latestObservation
                 : null;
     }
 

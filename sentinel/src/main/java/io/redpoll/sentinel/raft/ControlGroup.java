@@ -29,44 +29,45 @@ import org.jspecify.annotations.Nullable;
 
 /// The Raft group of the sentinels, as one of its members: the common state, and a way to change it.
 ///
-/// This object and its listeners stay when the sentinel [moves][#runGroupMove] to another group. Before the start, the
-/// state is empty and there is no leader. Safe for use by any thread. The class is long because it is the only way to
-/// the Raft server, which a move replaces at any time.
+/// This object and its listeners stay when the sentinel [moves][#runGroupSwitch] to another group. Before the start,
+/// the state is empty and there is no leader. Safe for use by any thread. The class is long because it is the only way
+/// to the Raft server, which a move replaces at any time.
 public final class ControlGroup implements AutoCloseable {
 
     /// The timeout for transferring the leadership.
     private static final long LEADER_TRANSFER_TIMEOUT_MS = 3_000;
 
     /// How often a leader that hands over checks whether the others still run. They may be stopping, too.
-    private static final long SUCCESSOR_CHECK_MS = 250;
+    private static final long TRANSFER_ATTEMPT_TIMEOUT_MS = 250;
 
     /// How long to wait until this member has applied an entry that the group has committed.
     private static final long APPLY_WAIT_MS_MAX = 10_000;
 
     private static final long LEADERLESS_APPLY_WAIT_MS_MAX = 1_000;
 
-    private static final int MAP_COPIES_BYTES_MAX = (int) Math.min(1 << 30, StateLimits.PROCESS_WIDE.heapBytes() / 4);
+    private static final int MAP_COPIES_BYTES_MAX =
+            (int) Math.min(1 << 30, StateLimits.PROCESS_WIDE.heapBudgetBytes() / 4);
 
     /// The heap for the copies of a map in a reply, for each byte of it.
-    private static final int MAP_COPY_HEAP_PER_BYTE = 8;
+    private static final int HEAP_BYTES_PER_MAP_BYTE = 8;
 
     /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged
     /// hello message can cause such a change.
     private static final Semaphore PROCESS_GROUP_CHANGE_PERMITS =
-            new Semaphore((int) (StateLimits.PROCESS_WIDE.heapBytes() / (16 << 10)));
+            new Semaphore((int) (StateLimits.PROCESS_WIDE.heapBudgetBytes() / (16 << 10)));
 
     public static final String TOO_MANY_CHANGES_ERROR =
             "this sentinel has changed its group too often, and must be restarted to do it again";
 
     private final RaftDirectory directory;
     private final PeerServer peerServer;
-    private final Function<HostAndPort, Channel> channels;
+    private final Function<HostAndPort, Channel> channelFactory;
     private final RaftTiming timing;
-    private final ShownState shownState = new ShownState();
+    private final ShownState publishedState = new ShownState();
 
     /// Commits hold the read lock and a move holds the write lock, so that no change goes to a group that this sentinel
     /// is leaving.
-    private final ReentrantReadWriteLock groupMoveLock = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock groupSwitchLock = new ReentrantReadWriteLock();
 
     /// A removal keeps threads and calls for up to 30 s, also after its caller has left.
     private final ReentrantLock memberRemovalLock = new ReentrantLock();
@@ -80,7 +81,7 @@ public final class ControlGroup implements AutoCloseable {
     private volatile HostAndPort selfAddress;
 
     /// Null before the start, and for a moment during a move.
-    private volatile @Nullable RaftInstance instance;
+    private volatile @Nullable RaftInstance raftInstance;
 
     /// The members while this one is [suspended][#suspend()]; null otherwise.
     private volatile @Nullable List<Peer> membersWhileSuspended;
@@ -95,28 +96,28 @@ public final class ControlGroup implements AutoCloseable {
     private final Thread logRecoveryThread;
 
     /// @param peerServer the server on which the group offers its service
-    /// @param channels returns the channel to another sentinel
+    /// @param channelFactory returns the channel to another sentinel
     public ControlGroup(
             Path directory,
             HostAndPort selfAddress,
             PeerServer peerServer,
-            Function<HostAndPort, Channel> channels,
+            Function<HostAndPort, Channel> channelFactory,
             RaftTiming timing) {
-        this(directory, selfAddress, peerServer, channels, timing, PROCESS_GROUP_CHANGE_PERMITS);
+        this(directory, selfAddress, peerServer, channelFactory, timing, PROCESS_GROUP_CHANGE_PERMITS);
     }
 
     ControlGroup(
             Path directory,
             HostAndPort selfAddress,
             PeerServer peerServer,
-            Function<HostAndPort, Channel> channels,
+            Function<HostAndPort, Channel> channelFactory,
             RaftTiming timing,
             Semaphore groupChangePermits) {
         this.groupChangePermits = groupChangePermits;
         this.directory = new RaftDirectory(directory);
         this.selfAddress = selfAddress;
         this.peerServer = peerServer;
-        this.channels = channels;
+        this.channelFactory = channelFactory;
         this.timing = timing;
         this.logRecoveryThread = Thread.ofVirtual()
                 .name("log recovery")
@@ -125,75 +126,77 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Starts this member with the data in its directory. Without data, it founds the group or waits to be added.
     ///
-    /// @param founders the first members of the group, this one included; the same on every sentinel
-    /// @param existing the members of a group that this sentinel must enter; empty if it is a founder or has data
+    /// @param founderAddresses the first members of the group, this one included; the same on every sentinel
+    /// @param existingMembers the members of a group that this sentinel must enter; empty if it is a founder or
+    ///     has data
     /// @throws IOException also if there are too many members, or this process has met too many
-    public synchronized void start(List<HostAndPort> founders, List<Peer> existing) throws IOException {
-        var first = existing.isEmpty() ? Peer.founders(founders) : existing;
+    public synchronized void start(List<HostAndPort> founderAddresses, List<Peer> existingMembers) throws IOException {
+        var initialMembers = existingMembers.isEmpty() ? Peer.founders(founderAddresses) : existingMembers;
         if (directory.hasData()) {
-            RaftIds.PROCESS_WIDE.admitAll(first);
-            startInstance(directory.peerId(), first, /* hasRunBefore= */ true);
+            RaftIds.PROCESS_WIDE.addAllWithinHeapLimit(initialMembers);
+            startInstance(directory.peerId(), initialMembers, /* hasRunBefore= */ true);
         } else {
-            var id = existing.isEmpty()
+            var raftId = existingMembers.isEmpty()
                     ? Peer.founder(selfAddress).id()
                     : uniqueRaftId(Peer.founder(selfAddress).id());
-            RaftMessages.checkMemberCount(first.size());
-            RaftIds.PROCESS_WIDE.admitAll(first);
-            RaftIds.PROCESS_WIDE.admit(id);
-            createMember(id, first);
+            RaftMessages.checkMemberCount(initialMembers.size());
+            RaftIds.PROCESS_WIDE.addAllWithinHeapLimit(initialMembers);
+            RaftIds.PROCESS_WIDE.addWithinHeapLimit(raftId);
+            createMember(raftId, initialMembers);
         }
-        existing.forEach(this::updatePeerAddress);
+        existingMembers.forEach(this::updatePeerAddress);
     }
 
     /// Drops all data, and founds a group of one.
     public synchronized void startAlone(String sentinelId) throws IOException {
-        dropData();
-        var id = uniqueRaftId(sentinelId);
-        createMember(id, List.of(new Peer(id, selfAddress)));
+        stopAndDeleteRaftData();
+        var raftId = uniqueRaftId(sentinelId);
+        createMember(raftId, List.of(new Peer(raftId, selfAddress)));
     }
 
     /// Drops all data, and waits to be added to another group.
-    public synchronized void startAsNonMember(String sentinelId, List<Peer> existing) throws IOException {
-        dropData();
-        createMember(uniqueRaftId(sentinelId), existing);
+    public synchronized void startAsNonMember(String sentinelId, List<Peer> existingMembers) throws IOException {
+        stopAndDeleteRaftData();
+        createMember(uniqueRaftId(sentinelId), existingMembers);
     }
 
     private static String uniqueRaftId(String prefix) {
         return prefix + "_" + UUID.randomUUID().toString().substring(0, 8);
     }
 
-    private synchronized void dropData() throws IOException {
+    private synchronized void stopAndDeleteRaftData() throws IOException {
         requireOpen();
-        var former = instance;
-        if (former != null) {
-            shownState.freeze();
+        var previousInstance = raftInstance;
+        if (previousInstance != null) {
+            publishedState.freezeVisibleState();
             isBetweenGroups = true;
-            instance = null;
-            former.close();
+            raftInstance = null;
+            previousInstance.close();
         }
         directory.delete();
     }
 
-    private synchronized void createMember(String id, List<Peer> firstPeers) throws IOException {
+    private synchronized void createMember(String raftId, List<Peer> initialMembers) throws IOException {
         requireOpen();
-        directory.create(id);
-        startInstance(id, firstPeers, /* hasRunBefore= */ false);
+        directory.create(raftId);
+        startInstance(raftId, initialMembers, /* hasRunBefore= */ false);
     }
 
-    private synchronized void startInstance(String id, List<Peer> firstPeers, boolean hasRunBefore) throws IOException {
+    private synchronized void startInstance(String raftId, List<Peer> initialMembers, boolean hasRunBefore)
+            throws IOException {
         requireOpen();
-        var own = new Peer(id, selfAddress);
-        var transport = new RaftTransport(channels, timing.electionTimeoutMsMax());
-        transport.updateAddress(own);
-        instance = new RaftInstance(
+        var ownPeer = new Peer(raftId, selfAddress);
+        var transport = new RaftTransport(channelFactory, timing.electionTimeoutMsMax());
+        transport.updateAddress(ownPeer);
+        raftInstance = new RaftInstance(
                 directory.path(),
-                own,
-                firstPeers,
+                ownPeer,
+                initialMembers,
                 hasRunBefore,
                 peerServer,
                 transport,
                 timing,
-                shownState.listenerForNewLog());
+                publishedState.listenerForNewLog());
         membersWhileSuspended = null;
         if (logRecoveryThread.getState() == Thread.State.NEW) {
             logRecoveryThread.start();
@@ -205,34 +208,38 @@ public final class ControlGroup implements AutoCloseable {
     /// Why the log could not be written; null if it could, or if this member is suspended.
     @Nullable
     Throwable logFailure() {
-        var running = instance;
-        return running == null || membersWhileSuspended != null ? null : running.stateMachine.logFailure();
+        var runningInstance = raftInstance;
+        return runningInstance == null || membersWhileSuspended != null
+                ? null
+                : runningInstance.stateMachine.logFailure();
     }
 
     /// Whether this member is a candidate, but has not asked for a vote for `silenceMs`. That is also true for a
     /// moment when an election begins.
-    boolean isSilentCandidate(long silenceMs) {
-        var running = instance;
-        return running != null
-                && running.isCandidate()
-                && System.nanoTime() - running.transport.askedForVoteAtNs() > TimeUnit.MILLISECONDS.toNanos(silenceMs);
+    boolean isStalledCandidate(long silenceMs) {
+        var runningInstance = raftInstance;
+        return runningInstance != null
+                && runningInstance.isCandidate()
+                && System.nanoTime() - runningInstance.transport.lastVoteRequestAtNs()
+                        > TimeUnit.MILLISECONDS.toNanos(silenceMs);
     }
 
     /// Whether Ratis keeps much heap that only a restart of this member frees.
     boolean needsRestartToFreeHeap() {
-        var running = instance;
-        return running != null && running.stateMachine.retainedHeapBytes() > StateLimits.PROCESS_WIDE.heapBytes() / 4;
+        var runningInstance = raftInstance;
+        return runningInstance != null
+                && runningInstance.stateMachine.retainedHeapBytes() > StateLimits.PROCESS_WIDE.heapBudgetBytes() / 4;
     }
 
     /// Stops this member, which stays in the group. [#state()] stays as it is until the next
-    /// [move][#runGroupMove].
+    /// [move][#runGroupSwitch].
     synchronized void suspend() throws IOException {
-        var running = instance;
-        if (running != null && !isRemoved() && membersWhileSuspended == null) {
+        var runningInstance = raftInstance;
+        if (runningInstance != null && !isSelfRemoved() && membersWhileSuspended == null) {
             membersWhileSuspended = configuredPeers();
             isStateStale = true;
-            shownState.freeze();
-            running.close();
+            publishedState.freezeVisibleState();
+            runningInstance.close();
         }
     }
 
@@ -242,12 +249,12 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Starts this member again if it is suspended.
     synchronized void resume() throws IOException {
-        var former = instance;
+        var previousInstance = raftInstance;
         var members = membersWhileSuspended;
-        if (former != null && members != null) {
-            directory.restoreEmptyVote(former.term());
-            directory.restoreSnapshots();
-            startInstance(former.id, former.initialPeers, /* hasRunBefore= */ true);
+        if (previousInstance != null && members != null) {
+            directory.rewriteVoteFileIfEmpty(previousInstance.term());
+            directory.restoreSnapshotDirectory();
+            startInstance(previousInstance.id, previousInstance.initialPeers, /* hasRunBefore= */ true);
             members.forEach(this::updatePeerAddress);
         }
     }
@@ -270,22 +277,22 @@ public final class ControlGroup implements AutoCloseable {
     /// Steps that take this sentinel to another group.
     @FunctionalInterface
     public interface Move {
-        /// Returns when this sentinel has [caught up][ControlGroup#catchUp()] with its group.
+        /// Returns when this sentinel has [caught up][ControlGroup#catchUpWithLeader()] with its group.
         void run() throws IOException, InterruptedException;
     }
 
-    /// Runs a [move][#runGroupMove] in which this sentinel takes a new Raft id.
+    /// Runs a [move][#runGroupSwitch] in which this sentinel takes a new Raft id.
     ///
     /// @throws IOException also if there have been too many; this sentinel then stays in its group
-    public void runGroupMoveWithNewId(Move move) throws IOException, InterruptedException {
+    public void switchGroupWithNewId(Move groupSwitch) throws IOException, InterruptedException {
         if (!tryAcquireGroupChangePermit()) {
             throw new IOException(TOO_MANY_CHANGES_ERROR);
         }
-        var former = instance;
+        var previousInstance = raftInstance;
         try {
-            runGroupMove(move);
+            runGroupSwitch(groupSwitch);
         } finally {
-            if (former != null && instance == former) {
+            if (previousInstance != null && raftInstance == previousInstance) {
                 groupChangePermits.release();
             }
         }
@@ -303,15 +310,15 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait.
-    public void runGroupMove(Move move) throws IOException, InterruptedException {
-        groupMoveLock.writeLock().lockInterruptibly();
+    public void runGroupSwitch(Move groupSwitch) throws IOException, InterruptedException {
+        groupSwitchLock.writeLock().lockInterruptibly();
         try {
-            move.run();
-            shownState.unfreeze();
+            groupSwitch.run();
+            publishedState.unfreezeAndNotify();
             isStateStale = false;
             isBetweenGroups = false;
         } finally {
-            groupMoveLock.writeLock().unlock();
+            groupSwitchLock.writeLock().unlock();
         }
     }
 
@@ -320,15 +327,15 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     public boolean isStarted() {
-        return instance != null;
+        return raftInstance != null;
     }
 
     private RaftInstance requireInstance() throws IOException {
-        var running = instance;
-        if (running == null) {
+        var runningInstance = raftInstance;
+        if (runningInstance == null) {
             throw new IOException("this sentinel has not found its group yet");
         }
-        return running;
+        return runningInstance;
     }
 
     RaftServer.Division division() throws IOException {
@@ -336,12 +343,13 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     private boolean isStopped() {
-        var running = instance;
-        return running == null || running.server.getLifeCycleState().isClosingOrClosed();
+        var runningInstance = raftInstance;
+        return runningInstance == null
+                || runningInstance.server.getLifeCycleState().isClosingOrClosed();
     }
 
     /// Whether this sentinel is not a member of the group.
-    public boolean isUnknownToLeader() {
+    public boolean isSelfMissingFromRaftConfig() {
         return configuredPeers().stream()
                 .noneMatch(peer -> peer.id().equals(selfAsPeer().id()));
     }
@@ -355,17 +363,17 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Whether this sentinel was removed from the group. A removed member finds this out after an election timeout.
-    public boolean isRemoved() {
+    public boolean isSelfRemoved() {
         // A suspension begins before the member stops, and ends after it has started again.
         boolean wasSuspended = membersWhileSuspended != null;
-        return (isStopped() || isUnknownToLeader()) && !wasSuspended && membersWhileSuspended == null;
+        return (isStopped() || isSelfMissingFromRaftConfig()) && !wasSuspended && membersWhileSuspended == null;
     }
 
     /// Asks a group to change its members. This sentinel need not be one of them yet.
     ///
     /// @throws IOException if the group did not agree, for instance because it has other members by now
-    public void changeMembers(List<Peer> existing, List<Peer> next) throws IOException {
-        requireInstance().client.changeMembers(existing, next);
+    public void changeMembers(List<Peer> existingMembers, List<Peer> newMembers) throws IOException {
+        requireInstance().client.changeMembers(existingMembers, newMembers);
     }
 
     /// Removes a peer that has lost its data from a group. Call this before another peer starts at the same
@@ -374,41 +382,46 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not agree, for instance because it has no majority
     public static void removeFormerPeer(
-            List<Peer> existing, Predicate<Peer> former, Function<HostAndPort, Channel> channels) throws IOException {
-        var others = existing.stream().filter(former.negate()).toList();
-        if (others.size() == existing.size()) {
+            List<Peer> existingMembers, Predicate<Peer> isFormerPeer, Function<HostAndPort, Channel> channelFactory)
+            throws IOException {
+        var remainingMembers =
+                existingMembers.stream().filter(isFormerPeer.negate()).toList();
+        if (remainingMembers.size() == existingMembers.size()) {
             return;
         }
-        try (var client = new GroupClient(new RaftTransport(channels, RaftTiming.DEFAULT.electionTimeoutMsMax()))) {
-            client.changeMembers(existing, others);
+        try (var client =
+                new GroupClient(new RaftTransport(channelFactory, RaftTiming.DEFAULT.electionTimeoutMsMax()))) {
+            client.changeMembers(existingMembers, remainingMembers);
         }
     }
 
-    /// Removes all members except `kept`, which must include this sentinel. This sentinel first tries to become the
-    /// leader, because removing the current leader would cause an election.
+    /// Removes all members except `addressesToKeep`, which must include this sentinel. This sentinel first tries
+    /// to become the leader, because removing the current leader would cause an election.
     ///
     /// @throws IOException if some of the kept members are not in the group, if the group did not agree, or if
     ///     another call is in progress
-    public void keepOnlyMembers(List<HostAndPort> kept) throws IOException {
+    public void keepOnlyMembers(List<HostAndPort> addressesToKeep) throws IOException {
         if (!memberRemovalLock.tryLock()) {
             throw new IOException("another removal of members is in progress");
         }
         try {
-            removeAllBut(kept);
+            removeAllBut(addressesToKeep);
         } finally {
             memberRemovalLock.unlock();
         }
     }
 
-    private void removeAllBut(List<HostAndPort> kept) throws IOException {
-        var existing = lastKnownPeers();
-        var next =
-                existing.stream().filter(peer -> kept.contains(peer.address())).toList();
-        if (next.size() != kept.size() || !next.contains(selfAsPeer())) {
+    private void removeAllBut(List<HostAndPort> addressesToKeep) throws IOException {
+        var existingMembers = lastKnownPeers();
+        var newMembers = existingMembers.stream()
+                .filter(peer -> addressesToKeep.contains(peer.address()))
+                .toList();
+        if (newMembers.size() != addressesToKeep.size() || !newMembers.contains(selfAsPeer())) {
             throw new IOException("the group is "
-                    + existing.stream().map(Peer::address).toList() + ", not all of " + kept + " are members");
+                    + existingMembers.stream().map(Peer::address).toList() + ", not all of " + addressesToKeep
+                    + " are members");
         }
-        if (next.size() == existing.size()) {
+        if (newMembers.size() == existingMembers.size()) {
             return;
         }
         var client = requireInstance().client;
@@ -420,17 +433,17 @@ public final class ControlGroup implements AutoCloseable {
         } catch (IOException electionFollows) {
             // Not fatal: the members elect a new leader after the present one was removed.
         }
-        client.changeMembers(existing, next);
+        client.changeMembers(existingMembers, newMembers);
     }
 
     /// Adds a listener for entries that are applied from now on.
     public void addListener(StateListener listener) {
-        shownState.addListener(listener);
+        publishedState.addListener(listener);
     }
 
     /// The state, as far as this sentinel has applied the group's log.
     public ControlState state() {
-        return shownState.state();
+        return publishedState.state();
     }
 
     public HostAndPort selfAddress() {
@@ -439,8 +452,8 @@ public final class ControlGroup implements AutoCloseable {
 
     /// This sentinel as a member; its id is empty before the start.
     public Peer selfAsPeer() {
-        var running = instance;
-        return new Peer(running == null ? "" : running.id, selfAddress);
+        var runningInstance = raftInstance;
+        return new Peer(runningInstance == null ? "" : runningInstance.id, selfAddress);
     }
 
     /// Changes the address at which the others reach this sentinel.
@@ -467,16 +480,18 @@ public final class ControlGroup implements AutoCloseable {
     /// The last known members, also after this sentinel was removed. Unlike [#establishedPeers()], they include
     /// those of a group that it has only begun to found or to enter.
     public List<Peer> lastKnownPeers() {
-        var configured = configuredPeers();
-        var running = instance;
-        return configured.isEmpty() && running != null ? running.initialPeers : configured;
+        var configuredMembers = configuredPeers();
+        var runningInstance = raftInstance;
+        return configuredMembers.isEmpty() && runningInstance != null
+                ? runningInstance.initialPeers
+                : configuredMembers;
     }
 
     /// The members, ordered by address.
     private List<Peer> configuredPeers() {
-        var former = membersWhileSuspended;
-        if (former != null) {
-            return former;
+        var suspendedMembers = membersWhileSuspended;
+        if (suspendedMembers != null) {
+            return suspendedMembers;
         }
         try {
             return division().getRaftConf().getCurrentPeers().stream()
@@ -491,18 +506,18 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Records the present address of a member, which may differ from the one that it had when it entered the group.
     public void updatePeerAddress(Peer member) {
-        var running = instance;
-        if (running != null && member.isValid()) {
-            running.transport.pruneMovedAddresses(this::lastKnownPeers);
-            running.transport.updateAddress(member);
+        var runningInstance = raftInstance;
+        if (runningInstance != null && member.isValid()) {
+            runningInstance.transport.pruneUpdatedAddresses(this::lastKnownPeers);
+            runningInstance.transport.updateAddress(member);
         }
     }
 
     /// Whether this sentinel is the group's leader, and has applied everything that its predecessors have committed.
     public boolean isLeader() {
         try {
-            var info = division().getInfo();
-            return info.isLeader() && info.isLeaderReady() && !isStateStale;
+            var divisionInfo = division().getInfo();
+            return divisionInfo.isLeader() && divisionInfo.isLeaderReady() && !isStateStale;
         } catch (IOException closing) {
             return false;
         }
@@ -518,9 +533,9 @@ public final class ControlGroup implements AutoCloseable {
             return Optional.empty(); // after leaving a group, the last leader is still stored
         }
         try {
-            var id = String.valueOf(division().getInfo().getLeaderId());
+            var raftId = String.valueOf(division().getInfo().getLeaderId());
             return configuredPeers().stream()
-                    .filter(peer -> peer.id().equals(id))
+                    .filter(peer -> peer.id().equals(raftId))
                     .findFirst();
         } catch (IOException closing) {
             return Optional.empty();
@@ -537,18 +552,18 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Like [#startElection(HostAndPort)], as if only the suitable members answered.
-    public Optional<HostAndPort> startElection(HostAndPort leader, Predicate<HostAndPort> isSuitable)
+    public Optional<HostAndPort> startElection(HostAndPort leader, Predicate<HostAndPort> isSuitableSuccessor)
             throws IOException {
-        var former = configuredPeers().stream()
+        var formerLeader = configuredPeers().stream()
                 .filter(peer -> peer.address().equals(leader))
                 .findFirst();
-        if (former.isEmpty()) {
+        if (formerLeader.isEmpty()) {
             return Optional.empty();
         }
-        var replacement = leaderReplacementFor(former.get(), isSuitable);
-        var successor = replacement.findSuccessor();
+        var leaderReplacement = leaderReplacementFor(formerLeader.get(), isSuitableSuccessor);
+        var successor = leaderReplacement.findSuccessor();
         if (successor.isPresent()) {
-            replacement.startElection(successor.get());
+            leaderReplacement.startElection(successor.get());
         }
         return successor.map(candidate -> candidate.peer().address());
     }
@@ -558,28 +573,32 @@ public final class ControlGroup implements AutoCloseable {
     /// @return the new leader; empty if there is none in time, or if the other members are no majority
     /// @throws IOException if this member is closing
     public Optional<HostAndPort> handOverLeadership() throws IOException {
-        long beganNs = System.nanoTime();
-        var own = selfAsPeer();
+        long startedAtNs = System.nanoTime();
+        var ownPeer = selfAsPeer();
         while (true) {
             var leader = leaderAsPeer();
-            if (leader.isPresent() && !leader.get().id().equals(own.id())) {
+            if (leader.isPresent() && !leader.get().id().equals(ownPeer.id())) {
                 return leader.map(Peer::address);
             }
-            var successor = leaderReplacementFor(own, _ -> true).findSuccessor();
+            var successor = leaderReplacementFor(ownPeer, _ -> true).findSuccessor();
             if (successor.isEmpty()
-                    || System.nanoTime() - beganNs > TimeUnit.MILLISECONDS.toNanos(LEADER_TRANSFER_TIMEOUT_MS)) {
+                    || System.nanoTime() - startedAtNs > TimeUnit.MILLISECONDS.toNanos(LEADER_TRANSFER_TIMEOUT_MS)) {
                 return Optional.empty();
             }
             try {
-                requireInstance().client.transferLeadership(own, successor.get().peer(), SUCCESSOR_CHECK_MS);
-            } catch (IOException notYet) {
-                RaftTransport.pause(SUCCESSOR_CHECK_MS / 5);
+                requireInstance()
+                        .client
+                        .transferLeadership(ownPeer, successor.get().peer(), TRANSFER_ATTEMPT_TIMEOUT_MS);
+            } catch (IOException transferFailure) {
+                RaftTransport.pause(TRANSFER_ATTEMPT_TIMEOUT_MS / 5);
             }
         }
     }
 
-    private LeaderReplacement leaderReplacementFor(Peer leader, Predicate<HostAndPort> isSuitable) throws IOException {
-        return new LeaderReplacement(requireInstance().transport, selfAsPeer(), configuredPeers(), leader, isSuitable);
+    private LeaderReplacement leaderReplacementFor(Peer leader, Predicate<HostAndPort> isSuitableSuccessor)
+            throws IOException {
+        return new LeaderReplacement(
+                requireInstance().transport, selfAsPeer(), configuredPeers(), leader, isSuitableSuccessor);
     }
 
     public RaftTiming timing() {
@@ -602,18 +621,19 @@ public final class ControlGroup implements AutoCloseable {
     /// Waits until this sentinel has applied everything that the group has committed so far.
     ///
     /// @throws IOException if the group did not answer, or if this sentinel is still behind
-    public void catchUp() throws IOException {
+    public void catchUpWithLeader() throws IOException {
         catchUpByCommitting(GroupClient.noOpEntry());
     }
 
-    /// Like [#catchUp()], but counts against the rate limit of clients instead of that of failovers and leases.
-    public void catchUpForClient() throws IOException {
+    /// Like [#catchUpWithLeader()], but counts against the rate limit of clients instead of that of failovers and
+    /// leases.
+    public void catchUpAtClientPriority() throws IOException {
         catchUpByCommitting(
                 ControlEntry.newBuilder().setUnmonitor(Unmonitor.getDefaultInstance())); // no master has an empty name
     }
 
-    private void catchUpByCommitting(ControlEntry.Builder noChange) throws IOException {
-        commit(noChange, index -> {
+    private void catchUpByCommitting(ControlEntry.Builder noOpEntry) throws IOException {
+        commit(noOpEntry, index -> {
             awaitApplied(index);
             if (!isApplied(index)) {
                 throw new IOException("this sentinel has not got the group's log yet");
@@ -626,7 +646,7 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer, or has refused the change
     public void commitInOtherGroup(Peer leader, ControlEntry.Builder entry) throws IOException {
-        try (var client = new GroupClient(new RaftTransport(channels, timing.electionTimeoutMsMax()))) {
+        try (var client = new GroupClient(new RaftTransport(channelFactory, timing.electionTimeoutMsMax()))) {
             var outcome = parseOutcome(client.submit(List.of(leader), entry).getMessage());
             if (!outcome.getAccepted()) {
                 throw new IOException(outcome.getReason());
@@ -644,42 +664,43 @@ public final class ControlGroup implements AutoCloseable {
 
     @FunctionalInterface
     private interface AfterCommit {
-        void onCommit(long index) throws IOException;
+        void onCommit(long logIndex) throws IOException;
     }
 
-    private ControlOutcome commit(ControlEntry.Builder entry, AfterCommit after) throws IOException {
+    private ControlOutcome commit(ControlEntry.Builder entry, AfterCommit afterCommit) throws IOException {
         entry.setProposedAtMs(System.currentTimeMillis());
         try {
             ControlState.requireSupported(entry.build());
-        } catch (UnknownChangeException newer) {
+        } catch (UnknownChangeException unknownChange) {
             return ControlOutcome.newBuilder()
-                    .setReason(newer.getMessage() + ". Update all sentinels first")
+                    .setReason(unknownChange.getMessage() + ". Update all sentinels first")
                     .build();
         }
-        int permits = entry.hasProposal() ? reserveHeapForMapCopy() : 0;
-        groupMoveLock.readLock().lock();
+        int reservedBytes = entry.hasProposal() ? reserveHeapForMapCopy() : 0;
+        groupSwitchLock.readLock().lock();
         try {
             var reply = requireInstance().client.submit(lastKnownPeers(), entry);
-            after.onCommit(reply.getLogIndex());
+            afterCommit.onCommit(reply.getLogIndex());
             return parseOutcome(reply.getMessage());
         } finally {
-            groupMoveLock.readLock().unlock();
-            mapCopyBytePermits.release(permits);
+            groupSwitchLock.readLock().unlock();
+            mapCopyBytePermits.release(reservedBytes);
         }
     }
 
     /// Returns the number of permits.
     private int reserveHeapForMapCopy() throws IOException {
         // An earlier proposal may enlarge the map, so a small one counts as larger.
-        int bytes = Math.clamp(
-                (long) MAP_COPY_HEAP_PER_BYTE * state().map().getSerializedSize(),
+        int reservedBytes = Math.clamp(
+                (long) HEAP_BYTES_PER_MAP_BYTE * state().map().getSerializedSize(),
                 MAP_COPIES_BYTES_MAX / 16,
                 MAP_COPIES_BYTES_MAX);
         try {
-            if (!mapCopyBytePermits.tryAcquire(bytes, RaftMessages.REQUEST_MS_MAX, TimeUnit.MILLISECONDS)) {
+            if (!mapCopyBytePermits.tryAcquire(
+                    reservedBytes, RaftMessages.REQUEST_TIMEOUT_MS_MAX, TimeUnit.MILLISECONDS)) {
                 throw new IOException("too many changes of the cluster are in progress");
             }
-            return bytes;
+            return reservedBytes;
         } catch (InterruptedException closing) {
             throw RaftTransport.shutdownException();
         }
@@ -688,16 +709,16 @@ public final class ControlGroup implements AutoCloseable {
     private static ControlOutcome parseOutcome(Message message) throws InvalidProtocolBufferException {
         var content = message.getContent().asReadOnlyByteBuffer();
         long heapBytes = StateLimits.estimateParsedBytes(ControlOutcome.getDescriptor(), content.duplicate());
-        if (heapBytes > StateLimits.PROCESS_WIDE.parsedBytesMax()) {
+        if (heapBytes > StateLimits.PROCESS_WIDE.parsedHeapBytesMax()) {
             throw new InvalidProtocolBufferException("the leader's reply is malformed, or too large for the heap");
         }
         return ControlOutcome.parseFrom(content);
     }
 
-    private void awaitApplied(long index) throws IOException {
-        long beganNs = System.nanoTime();
-        while (!isApplied(index)) {
-            long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+    private void awaitApplied(long logIndex) throws IOException {
+        long startedAtNs = System.nanoTime();
+        while (!isApplied(logIndex)) {
+            long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAtNs);
             if (waitedMs > (leaderAddress().isPresent() ? APPLY_WAIT_MS_MAX : LEADERLESS_APPLY_WAIT_MS_MAX)) {
                 return;
             }
@@ -705,17 +726,17 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    private boolean isApplied(long index) throws IOException {
-        var last = requireInstance().stateMachine.getLastAppliedTermIndex();
-        return last != null && last.getIndex() >= index;
+    private boolean isApplied(long logIndex) throws IOException {
+        var lastApplied = requireInstance().stateMachine.getLastAppliedTermIndex();
+        return lastApplied != null && lastApplied.getIndex() >= logIndex;
     }
 
     @Override
     public synchronized void close() throws IOException {
         closedLatch.countDown();
-        var running = instance;
-        if (running != null) {
-            running.close();
+        var runningInstance = raftInstance;
+        if (runningInstance != null) {
+            runningInstance.close();
         }
     }
 }

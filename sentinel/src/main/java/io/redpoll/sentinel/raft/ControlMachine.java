@@ -48,16 +48,16 @@ final class ControlMachine extends BaseStateMachine {
     private static final Logger LOG = Logger.getLogger(ControlMachine.class.getName());
     private static final String LARGER_HEAP_REMEDY = "it has as much heap as the leader";
 
-    private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
+    private final SimpleStateMachineStorage snapshotStorage = new SimpleStateMachineStorage();
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
-    private final Runnable leaveGroup;
+    private final Runnable leaveGroupAction;
     private final AtomicLong retainedHeapBytes = new AtomicLong();
     private final AtomicLong bytesSinceSnapshot = new AtomicLong();
     private volatile ControlState state = ControlState.empty();
 
     /// The log's next index when this sentinel started. Until that index is known, every entry counts as written before
     /// the start.
-    private volatile long nextIndexAtStart = Long.MAX_VALUE;
+    private volatile long nextLogIndexAtStartup = Long.MAX_VALUE;
 
     /// Whether the log contains a change that needs a newer version or a larger heap. Nothing from there on counts
     /// as applied. Used only by Ratis's thread.
@@ -68,9 +68,9 @@ final class ControlMachine extends BaseStateMachine {
     /// Null before the start.
     private volatile @Nullable RaftStorageDirectory storageDirectory;
 
-    /// @param leaveGroup ends this sentinel's membership; must not block
-    ControlMachine(Runnable leaveGroup) {
-        this.leaveGroup = leaveGroup;
+    /// @param leaveGroupAction ends this sentinel's membership; must not block
+    ControlMachine(Runnable leaveGroupAction) {
+        this.leaveGroupAction = leaveGroupAction;
     }
 
     ControlState state() {
@@ -83,14 +83,14 @@ final class ControlMachine extends BaseStateMachine {
 
     /// Called after the start, with the index of the next entry.
     void setNextIndexAtStart(long nextIndex) {
-        nextIndexAtStart = nextIndex;
+        nextLogIndexAtStartup = nextIndex;
     }
 
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage raftStorage) throws IOException {
         getLifeCycle().transition(LifeCycle.State.STARTING);
         super.initialize(server, groupId, raftStorage);
-        storage.init(raftStorage);
+        snapshotStorage.init(raftStorage);
         storageDirectory = raftStorage.getStorageDir();
         requireMembersLoaded(server.getDivision(groupId).getRaftConf());
         loadLatestSnapshot();
@@ -98,11 +98,11 @@ final class ControlMachine extends BaseStateMachine {
     }
 
     /// If Ratis cannot read the members, for instance without a free file descriptor, it uses the founders instead.
-    private void requireMembersLoaded(RaftConfiguration members) throws IOException {
-        var file = RaftDirectory.membersFile(storageDirectory().getRoot().toPath());
-        if (members.getLogEntryIndex() == RaftLog.INVALID_LOG_INDEX
-                && file.toFile().length() > 0) {
-            throw new IOException("cannot read " + file);
+    private void requireMembersLoaded(RaftConfiguration raftConfiguration) throws IOException {
+        var membersFile = RaftDirectory.membersFile(storageDirectory().getRoot().toPath());
+        if (raftConfiguration.getLogEntryIndex() == RaftLog.INVALID_LOG_INDEX
+                && membersFile.toFile().length() > 0) {
+            throw new IOException("cannot read " + membersFile);
         }
     }
 
@@ -132,35 +132,37 @@ final class ControlMachine extends BaseStateMachine {
     }
 
     private void loadLatestSnapshot() throws IOException {
-        var latest = storage.loadLatestSnapshot();
-        if (latest == null) {
+        var latestSnapshot = snapshotStorage.loadLatestSnapshot();
+        if (latestSnapshot == null) {
             requireNoUnreadableSnapshot();
             return;
         }
-        var before = state;
-        try (var in = Files.newInputStream(latest.getFile().getPath())) {
+        var previousState = state;
+        try (var in = Files.newInputStream(latestSnapshot.getFile().getPath())) {
             state = new ControlState(ControlSnapshot.parseFrom(in));
         }
-        setLastAppliedTermIndex(latest.getTermIndex());
-        notifyListeners(before, state, ControlEntry.getDefaultInstance(), true);
+        setLastAppliedTermIndex(latestSnapshot.getTermIndex());
+        notifyListeners(previousState, state, ControlEntry.getDefaultInstance(), true);
     }
 
     /// To Ratis, snapshots that it cannot read look like none.
     private void requireNoUnreadableSnapshot() throws IOException {
         var directory = storageDirectory().getStateMachineDir();
-        var names = directory.list();
-        if (names == null || Stream.of(names).anyMatch(SimpleStateMachineStorage.SNAPSHOT_REGEX.asMatchPredicate())) {
+        var fileNames = directory.list();
+        if (fileNames == null
+                || Stream.of(fileNames).anyMatch(SimpleStateMachineStorage.SNAPSHOT_REGEX.asMatchPredicate())) {
             throw new IOException("cannot read the snapshots in " + directory);
         }
     }
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
-        var log = transaction.getLogEntry();
-        bytesSinceSnapshot.addAndGet(log.getSerializedSize());
-        var outcome = apply(log.getStateMachineLogEntry().getLogData(), log.getIndex() >= nextIndexAtStart);
+        var logEntry = transaction.getLogEntry();
+        bytesSinceSnapshot.addAndGet(logEntry.getSerializedSize());
+        var outcome =
+                apply(logEntry.getStateMachineLogEntry().getLogData(), logEntry.getIndex() >= nextLogIndexAtStartup);
         if (!hasStoppedApplying) {
-            updateLastAppliedTermIndex(log.getTerm(), log.getIndex());
+            updateLastAppliedTermIndex(logEntry.getTerm(), logEntry.getIndex());
         }
         return CompletableFuture.completedFuture(toReplyMessage(outcome));
     }
@@ -171,11 +173,12 @@ final class ControlMachine extends BaseStateMachine {
         if (!outcome.hasMap()) {
             return Message.valueOf(ByteString.copyFrom(outcome.toByteArray()));
         }
-        var map = new SoftReference<>(outcome.getMap());
-        var withoutMap = outcome.toBuilder().clearMap().build();
+        var mapReference = new SoftReference<>(outcome.getMap());
+        var outcomeWithoutMap = outcome.toBuilder().clearMap().build();
         return () -> {
-            var whole = withoutMap.toBuilder().setMap(Objects.requireNonNullElse(map.get(), state.map()));
-            return ByteString.copyFrom(whole.build().toByteArray());
+            var outcomeWithMap =
+                    outcomeWithoutMap.toBuilder().setMap(Objects.requireNonNullElse(mapReference.get(), state.map()));
+            return ByteString.copyFrom(outcomeWithMap.build().toByteArray());
         };
     }
 
@@ -191,13 +194,14 @@ final class ControlMachine extends BaseStateMachine {
     /// After a forged snapshot, the log may continue in an earlier term. Ratis would stop there, at every start.
     @Override
     protected boolean updateLastAppliedTermIndex(long term, long index) {
-        var last = getLastAppliedTermIndex();
-        return super.updateLastAppliedTermIndex(last == null ? term : Math.max(term, last.getTerm()), index);
+        var lastApplied = getLastAppliedTermIndex();
+        return super.updateLastAppliedTermIndex(
+                lastApplied == null ? term : Math.max(term, lastApplied.getTerm()), index);
     }
 
     @Override
-    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        addRetainedHeapBytes(EntryRate.heapBytes(members.getSerializedSize()));
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto raftConfiguration) {
+        addRetainedHeapBytes(EntryRate.estimateHeapBytes(raftConfiguration.getSerializedSize()));
     }
 
     void addRetainedHeapBytes(long bytes) {
@@ -221,7 +225,7 @@ final class ControlMachine extends BaseStateMachine {
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean isWholeServer) {
         if (!isWholeServer) {
-            leaveGroup.run();
+            leaveGroupAction.run();
         }
     }
 
@@ -235,37 +239,37 @@ final class ControlMachine extends BaseStateMachine {
         return ControlOutcome.newBuilder().setReason(reason).build();
     }
 
-    private ControlOutcome apply(ByteString bytes, boolean isNew) {
+    private ControlOutcome apply(ByteString serializedEntry, boolean isNewEntry) {
         if (hasStoppedApplying) {
             return refusedOutcome("this sentinel must be updated");
         }
         ControlEntry entry;
         try {
-            entry = ControlEntry.parseFrom(bytes.asReadOnlyByteBuffer());
-        } catch (InvalidProtocolBufferException notOurs) {
-            return refusedOutcome("not an entry: " + notOurs.getMessage());
+            entry = ControlEntry.parseFrom(serializedEntry.asReadOnlyByteBuffer());
+        } catch (InvalidProtocolBufferException parseFailure) {
+            return refusedOutcome("not an entry: " + parseFailure.getMessage());
         }
-        var excess = StateLimits.PROCESS_WIDE.followerRefusalReason(entry);
-        if (excess.isPresent()) {
-            return leaveGroupUntil(LARGER_HEAP_REMEDY, excess.get());
+        var entryRefusal = StateLimits.PROCESS_WIDE.followerRefusalReason(entry);
+        if (entryRefusal.isPresent()) {
+            return leaveGroupUntil(LARGER_HEAP_REMEDY, entryRefusal.get());
         }
-        var before = state;
+        var previousState = state;
         ControlState.Applied applied;
         try {
-            applied = before.apply(entry);
-        } catch (UnknownChangeException newer) {
-            return leaveGroupUntil("you upgrade it", String.valueOf(newer.getMessage()));
+            applied = previousState.apply(entry);
+        } catch (UnknownChangeException unknownChange) {
+            return leaveGroupUntil("you upgrade it", String.valueOf(unknownChange.getMessage()));
         }
-        if (StateLimits.addsData(entry)) {
-            var overload = StateLimits.PROCESS_WIDE.followerRefusalReason(
-                    before.snapshot(), applied.state().snapshot());
-            if (overload.isPresent()) {
-                return leaveGroupUntil(LARGER_HEAP_REMEDY, overload.get());
+        if (StateLimits.mayGrowState(entry)) {
+            var stateRefusal = StateLimits.PROCESS_WIDE.followerRefusalReason(
+                    previousState.snapshot(), applied.state().snapshot());
+            if (stateRefusal.isPresent()) {
+                return leaveGroupUntil(LARGER_HEAP_REMEDY, stateRefusal.get());
             }
         }
         state = applied.state();
         if (applied.outcome().getAccepted()) {
-            notifyListeners(before, state, entry, isNew);
+            notifyListeners(previousState, state, entry, isNewEntry);
         }
         return entry.hasProposal()
                 ? applied.outcome().toBuilder().setMap(state.map()).build()
@@ -275,16 +279,17 @@ final class ControlMachine extends BaseStateMachine {
     private ControlOutcome leaveGroupUntil(String remedy, String reason) {
         hasStoppedApplying = true;
         LOG.log(Level.SEVERE, "This sentinel leaves the Raft group until {0}: {1}", new Object[] {remedy, reason});
-        leaveGroup.run();
+        leaveGroupAction.run();
         return refusedOutcome(reason);
     }
 
-    private void notifyListeners(ControlState before, ControlState after, ControlEntry entry, boolean isNew) {
+    private void notifyListeners(
+            ControlState previousState, ControlState after, ControlEntry entry, boolean isNewEntry) {
         for (var listener : listeners) {
-            if (isNew) {
-                listener.onApplied(before, after, entry);
+            if (isNewEntry) {
+                listener.onApplied(previousState, after, entry);
             } else {
-                listener.onReplayed(before, after, entry);
+                listener.onReplayed(previousState, after, entry);
             }
         }
     }
@@ -296,10 +301,11 @@ final class ControlMachine extends BaseStateMachine {
         if (lastApplied == null || lastApplied.equals(TermIndex.INITIAL_VALUE)) {
             return lastApplied == null ? -1 : lastApplied.getIndex();
         }
-        var file = storage.getSnapshotFile(lastApplied.getTerm(), lastApplied.getIndex());
+        var file = snapshotStorage.getSnapshotFile(lastApplied.getTerm(), lastApplied.getIndex());
         DurableFile.write(file.toPath(), state.snapshot().toByteArray());
         var digest = MD5FileUtil.computeAndSaveMd5ForFile(file);
-        storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), lastApplied));
+        snapshotStorage.updateLatestSnapshot(
+                new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), lastApplied));
         bytesSinceSnapshot.set(0);
         return lastApplied.getIndex();
     }
@@ -311,6 +317,6 @@ final class ControlMachine extends BaseStateMachine {
 
     @Override
     public StateMachineStorage getStateMachineStorage() {
-        return storage;
+        return snapshotStorage;
     }
 }

@@ -46,9 +46,9 @@ final class EntryAdmission {
     private static final int PENDING_ENTRIES_MAX = 128;
 
     private final RaftServer server;
-    private final Supplier<ControlState> state;
-    private final UnaryOperator<Peer> withCurrentAddress;
-    private final EntryLimits changeLimits = new EntryLimits();
+    private final Supplier<ControlState> currentState;
+    private final UnaryOperator<Peer> peerAddressUpdater;
+    private final EntryLimits clientChangeLimits = new EntryLimits();
 
     /// Separate, so that the commands of clients cannot delay failovers and leases.
     private final EntryLimits failoverLimits = new EntryLimits();
@@ -65,9 +65,11 @@ final class EntryAdmission {
     }
 
     /// The limits that a class of entries shares.
-    private record EntryLimits(EntryRate rate, Semaphore pendingPermits) {
+    private record EntryLimits(EntryRate rateLimiter, Semaphore pendingPermits) {
         EntryLimits() {
-            this(new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM), new Semaphore(PENDING_ENTRIES_MAX));
+            this(
+                    new EntryRate(LIMITS.heapBudgetBytes() / 4, MonotonicClock.SYSTEM),
+                    new Semaphore(PENDING_ENTRIES_MAX));
         }
     }
 
@@ -77,24 +79,24 @@ final class EntryAdmission {
         RaftClientReply run() throws IOException;
     }
 
-    EntryAdmission(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withCurrentAddress) {
+    EntryAdmission(RaftServer server, Supplier<ControlState> currentState, UnaryOperator<Peer> peerAddressUpdater) {
         this.server = server;
-        this.state = state;
-        this.withCurrentAddress = withCurrentAddress;
+        this.currentState = currentState;
+        this.peerAddressUpdater = peerAddressUpdater;
     }
 
     /// Commits the entry of a request if it is admitted.
-    RaftClientReply submit(RaftClientRequest request, Commit commit) throws IOException {
+    RaftClientReply submit(RaftClientRequest request, Commit commitAction) throws IOException {
         if (!request.is(RaftClientRequestProto.TypeCase.WRITE) || request.getMessage() == null) {
             return refusalReply(request, "not an entry");
         }
-        int bytes = request.getMessage().size();
-        if (bytes > ENTRY_BYTES_MAX) {
+        int entryBytes = request.getMessage().size();
+        if (entryBytes > ENTRY_BYTES_MAX) {
             return refusalReply(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
         }
         var content = request.getMessage().getContent().asReadOnlyByteBuffer();
         long parsedBytes = StateLimits.estimateParsedBytes(ControlEntry.getDescriptor(), content);
-        if (parsedBytes > LIMITS.parsedBytesMax()) {
+        if (parsedBytes > LIMITS.parsedHeapBytesMax()) {
             return refusalReply(request, "the change is malformed, or has too many parts");
         }
         if (!StateLimits.heapAllowsParsing(parsedBytes)) {
@@ -103,28 +105,28 @@ final class EntryAdmission {
         Kind kind;
         try {
             kind = kindOf(request);
-        } catch (UnknownChangeException newer) {
-            return refusalReply(request, newer.getMessage() + ". Update all sentinels first");
+        } catch (UnknownChangeException unknownChange) {
+            return refusalReply(request, unknownChange.getMessage() + ". Update all sentinels first");
         }
         var division = server.getDivision(RaftIds.GROUP_ID);
-        var role = division.getInfo();
-        if (!role.isLeader()) {
-            return commit.run(); // Ratis refuses it, and names the leader
+        var divisionInfo = division.getInfo();
+        if (!divisionInfo.isLeader()) {
+            return commitAction.run(); // Ratis refuses it, and names the leader
         }
         int chargedBytes =
-                bytes + REPLY_BYTES_PER_MEMBER * division.getCommitInfos().size();
-        var limits = kind == Kind.FAILOVER ? failoverLimits : changeLimits;
-        if (!role.isLeaderReady() || !limits.pendingPermits().tryAcquire()) {
+                entryBytes + REPLY_BYTES_PER_MEMBER * division.getCommitInfos().size();
+        var limits = kind == Kind.FAILOVER ? failoverLimits : clientChangeLimits;
+        if (!divisionInfo.isLeaderReady() || !limits.pendingPermits().tryAcquire()) {
             return retryLaterReply(request);
         }
         try {
-            if (!limits.rate().tryCharge(chargedBytes)) {
+            if (!limits.rateLimiter().tryCharge(chargedBytes)) {
                 return retryLaterReply(request);
             }
             return switch (kind) {
-                case ADDS_DATA -> commitUnderSizeLock(request, () -> commitWithinLimits(request, commit));
-                case REMOVES_DATA -> commitUnderSizeLock(request, commit);
-                case OTHER_CHANGE, FAILOVER -> commit.run();
+                case ADDS_DATA -> commitUnderSizeLock(request, () -> commitWithinLimits(request, commitAction));
+                case REMOVES_DATA -> commitUnderSizeLock(request, commitAction);
+                case OTHER_CHANGE, FAILOVER -> commitAction.run();
             };
         } finally {
             limits.pendingPermits().release();
@@ -135,21 +137,21 @@ final class EntryAdmission {
     private synchronized Kind kindOf(RaftClientRequest request) throws IOException {
         var entry = parseEntry(request);
         ControlState.requireSupported(entry);
-        if (StateLimits.addsData(entry)) {
+        if (StateLimits.mayGrowState(entry)) {
             return Kind.ADDS_DATA;
         }
         if (entry.getProposal().hasForget() || !entry.getUnmonitor().getName().isEmpty() || entry.hasUnlearn()) {
             return Kind.REMOVES_DATA;
         }
-        boolean isOfClient = entry.hasProposal() || entry.hasUnmonitor();
-        return isOfClient ? Kind.OTHER_CHANGE : Kind.FAILOVER;
+        boolean isFromClient = entry.hasProposal() || entry.hasUnmonitor();
+        return isFromClient ? Kind.OTHER_CHANGE : Kind.FAILOVER;
     }
 
     private static ControlEntry parseEntry(RaftClientRequest request) throws IOException {
         return ControlEntry.parseFrom(request.getMessage().getContent().asReadOnlyByteBuffer());
     }
 
-    private RaftClientReply commitUnderSizeLock(RaftClientRequest request, Commit commit) throws IOException {
+    private RaftClientReply commitUnderSizeLock(RaftClientRequest request, Commit commitAction) throws IOException {
         try {
             if (!stateSizeLock.tryLock(LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
                 return retryLaterReply(request);
@@ -159,15 +161,15 @@ final class EntryAdmission {
             throw new InterruptedIOException("this sentinel is shutting down");
         }
         try {
-            return commit.run();
+            return commitAction.run();
         } finally {
             stateSizeLock.unlock();
         }
     }
 
-    private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commit) throws IOException {
+    private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commitAction) throws IOException {
         var entry = parseEntry(request);
-        if (entry.getJoin().getInNode() && isRemoved(entry.getJoin())) {
+        if (entry.getJoin().getInNode() && isNotRaftMember(entry.getJoin())) {
             return refusalReply(request, "this sentinel is not a member any more");
         }
         if (entry.hasConfigure() && isForRemovedMaster(entry.getConfigure())) {
@@ -178,29 +180,29 @@ final class EntryAdmission {
         if (!MeasuredHeap.allowsGrowth(parsedBytes, parsedBytes)) {
             return retryLaterReply(request);
         }
-        var reason = LIMITS.leaderRefusalReason(state.get(), entry);
-        if (reason.isEmpty()) {
-            return commit.run();
+        var refusalReason = LIMITS.leaderRefusalReason(currentState.get(), entry);
+        if (refusalReason.isEmpty()) {
+            return commitAction.run();
         }
         return entry.hasProposal()
-                ? refusalReply(request, reason.get())
-                : outcomeReply(request, ControlOutcome.newBuilder().setReason(reason.get()));
+                ? refusalReply(request, refusalReason.get())
+                : outcomeReply(request, ControlOutcome.newBuilder().setReason(refusalReason.get()));
     }
 
     /// No command could delete such settings. Only those of a file may come before their master.
     private boolean isForRemovedMaster(Configure configure) {
         return !configure.getFromFile()
                 && !configure.getIfAbsent()
-                && state.get().isUnknownName(configure.getName());
+                && currentState.get().isUnknownShardName(configure.getName());
     }
 
     /// Whether no member has the sentinel's address. A node would never replace a removed sentinel that the
     /// map lists again. A member that has moved retries until the leader knows its new address.
-    private boolean isRemoved(SentinelEntry joining) throws IOException {
-        var address = new HostAndPort(joining.getHost(), joining.getPort());
+    private boolean isNotRaftMember(SentinelEntry joiningSentinel) throws IOException {
+        var address = new HostAndPort(joiningSentinel.getHost(), joiningSentinel.getPort());
         return server.getDivision(RaftIds.GROUP_ID).getRaftConf().getCurrentPeers().stream()
                 .map(Peer::of)
-                .map(withCurrentAddress)
+                .map(peerAddressUpdater)
                 .noneMatch(peer -> peer.address().equals(address));
     }
 
@@ -208,7 +210,9 @@ final class EntryAdmission {
     private RaftClientReply refusalReply(RaftClientRequest request, String reason) {
         return outcomeReply(
                 request,
-                ControlOutcome.newBuilder().setReason(reason).setMap(state.get().map()));
+                ControlOutcome.newBuilder()
+                        .setReason(reason)
+                        .setMap(currentState.get().map()));
     }
 
     private static RaftClientReply outcomeReply(RaftClientRequest request, ControlOutcome.Builder outcome) {
@@ -221,10 +225,10 @@ final class EntryAdmission {
 
     /// The reply that makes a [GroupClient] repeat its request after a pause.
     RaftClientReply retryLaterReply(RaftClientRequest request) throws IOException {
-        var self = server.getDivision(RaftIds.GROUP_ID).getMemberId();
+        var ownMemberId = server.getDivision(RaftIds.GROUP_ID).getMemberId();
         return RaftClientReply.newBuilder()
                 .setRequest(request)
-                .setException(new LeaderNotReadyException(self))
+                .setException(new LeaderNotReadyException(ownMemberId))
                 .build();
     }
 }

@@ -10,7 +10,7 @@ final class EntryRate {
     private static final int RETRY_CACHE_ENTRY_BYTES = 768;
 
     private final long bytesPerPeriod;
-    private final Duration period;
+    private final Duration refillPeriod;
     private final MonotonicClock clock;
     private double availableBytes;
     private long refilledAtNs;
@@ -20,9 +20,9 @@ final class EntryRate {
         this(bytesPerMinute, Duration.ofMinutes(1), clock);
     }
 
-    EntryRate(long bytesPerPeriod, Duration period, MonotonicClock clock) {
+    EntryRate(long bytesPerPeriod, Duration refillPeriod, MonotonicClock clock) {
         this.bytesPerPeriod = bytesPerPeriod;
-        this.period = period;
+        this.refillPeriod = refillPeriod;
         this.clock = clock;
         this.availableBytes = (double) bytesPerPeriod;
         this.refilledAtNs = clock.nowNs();
@@ -30,27 +30,27 @@ final class EntryRate {
 
     /// Returns false if the entry must wait.
     synchronized boolean tryCharge(int entryBytes) {
-        if (!hasTokens()) {
+        if (!refillAndCheckTokens()) {
             return false;
         }
         charge(entryBytes);
         return true;
     }
 
-    synchronized boolean hasTokens() {
+    synchronized boolean refillAndCheckTokens() {
         long nowNs = clock.nowNs();
-        double periods = (nowNs - refilledAtNs) / (double) period.toNanos();
-        availableBytes = Math.min((double) bytesPerPeriod, availableBytes + periods * bytesPerPeriod);
+        double elapsedPeriods = (nowNs - refilledAtNs) / (double) refillPeriod.toNanos();
+        availableBytes = Math.min((double) bytesPerPeriod, availableBytes + elapsedPeriods * bytesPerPeriod);
         refilledAtNs = nowNs;
         return availableBytes > 0;
     }
 
     /// Counts an entry, even beyond the limit.
     synchronized void charge(int entryBytes) {
-        availableBytes -= (double) heapBytes(entryBytes);
+        availableBytes -= (double) estimateHeapBytes(entryBytes);
     }
 
-    static long heapBytes(int entryBytes) {
+    static long estimateHeapBytes(int entryBytes) {
         return RETRY_CACHE_ENTRY_BYTES + 2L * entryBytes;
     }
 }

@@ -59,13 +59,13 @@ final class FollowerAdmission {
     private static final String SNAPSHOT_REQUEST_ID = "received";
 
     private final RaftServer server;
-    private final Supplier<ControlState> state;
-    private final EntryRate memberListRate;
-    private final LogPositions positions;
+    private final Supplier<ControlState> currentState;
+    private final EntryRate memberListRateLimiter;
+    private final LogPositions logPositionAdmission;
     private final StateLimits limits;
 
     /// Higher than the two rates of a leader together.
-    private final EntryRate changeRate;
+    private final EntryRate changeRateLimiter;
 
     /// By the index of the entry.
     private final NavigableMap<Long, Integer> unappliedBytesByIndex = new TreeMap<>();
@@ -76,33 +76,33 @@ final class FollowerAdmission {
     /// The term of the last entry that was charged.
     private long lastChargedTerm;
 
-    /// @param memberListRate limits the entries with a list of members, and those that replace others
+    /// @param memberListRateLimiter limits the entries with a list of members, and those that replace others
     FollowerAdmission(
             RaftServer server,
-            Supplier<ControlState> state,
-            EntryRate memberListRate,
-            LogPositions positions,
+            Supplier<ControlState> currentState,
+            EntryRate memberListRateLimiter,
+            LogPositions logPositionAdmission,
             StateLimits limits) {
         this.server = server;
-        this.state = state;
-        this.memberListRate = memberListRate;
-        this.positions = positions;
+        this.currentState = currentState;
+        this.memberListRateLimiter = memberListRateLimiter;
+        this.logPositionAdmission = logPositionAdmission;
         this.limits = limits;
-        this.changeRate = new EntryRate(limits.heapBytes() * 5 / 8, MonotonicClock.SYSTEM);
+        this.changeRateLimiter = new EntryRate(limits.heapBudgetBytes() * 5 / 8, MonotonicClock.SYSTEM);
     }
 
-    synchronized AppendEntriesReplyProto appendEntries(ByteBuffer bytes) throws IOException {
-        requireValid(bytes.remaining() <= 2 * RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
-        var request =
-                RaftMessages.parse(AppendEntriesRequestProto.getDefaultInstance(), bytes, limits.parsedBytesMax())
-                        .toBuilder()
-                        .clearCommitInfos() // Ratis would keep their ids, and needs them only for features that we do
-                        // not use
-                        .build();
+    synchronized AppendEntriesReplyProto appendEntries(ByteBuffer serializedRequest) throws IOException {
+        requireValid(serializedRequest.remaining() <= 2 * RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
+        var request = RaftMessages.parse(
+                        AppendEntriesRequestProto.getDefaultInstance(), serializedRequest, limits.parsedHeapBytesMax())
+                .toBuilder()
+                .clearCommitInfos() // Ratis would keep their ids, and needs them only for features that we do
+                // not use
+                .build();
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
         if (request.hasPreviousLog()) {
             RaftMessages.checkTermOrIndex(request.getPreviousLog().getIndex());
-            positions.admit(request.getPreviousLog());
+            logPositionAdmission.admit(request.getPreviousLog());
         }
         if (request.getEntriesCount() == 0) {
             return appendAndWait(request);
@@ -111,8 +111,8 @@ final class FollowerAdmission {
         if (!isExistingLogCharged) {
             chargeExistingLog();
         }
-        long replacedFrom = firstConflictIndex(request.getEntriesList());
-        long replacedCount = Math.max(0, division().getRaftLog().getNextIndex() - replacedFrom);
+        long firstReplacedIndex = firstConflictIndex(request.getEntriesList());
+        long replacedCount = Math.max(0, division().getRaftLog().getNextIndex() - firstReplacedIndex);
         if (!hasRoomFor(request.getEntriesList(), replacedCount)) {
             if (request.hasPreviousLog()) {
                 // The leader repeats the request, and sends no heartbeats meanwhile.
@@ -120,11 +120,11 @@ final class FollowerAdmission {
             }
             throw new IOException("this sentinel gets more entries than its heap can hold");
         }
-        var reply = appendOrChargeMembers(request);
+        var reply = appendChargingOnFailure(request);
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             if (replacedCount > 0) {
-                memberListRate.charge(Math.toIntExact(HEAP_BYTES_PER_REPLACED_ENTRY * replacedCount));
-                unappliedBytesByIndex.tailMap(replacedFrom).clear();
+                memberListRateLimiter.charge(Math.toIntExact(HEAP_BYTES_PER_REPLACED_ENTRY * replacedCount));
+                unappliedBytesByIndex.tailMap(firstReplacedIndex).clear();
             }
             request.getEntriesList().forEach(this::chargeEntry);
         }
@@ -132,13 +132,13 @@ final class FollowerAdmission {
     }
 
     /// Ratis keeps the lists of members even if it cannot write their entries.
-    private AppendEntriesReplyProto appendOrChargeMembers(AppendEntriesRequestProto request) throws IOException {
+    private AppendEntriesReplyProto appendChargingOnFailure(AppendEntriesRequestProto request) throws IOException {
         try {
             return appendAndWait(request);
         } catch (IOException | RuntimeException failed) {
             request.getEntriesList().stream()
                     .filter(LogEntryProto::hasConfigurationEntry)
-                    .forEach(entry -> memberListRate.charge(entry.getSerializedSize()));
+                    .forEach(entry -> memberListRateLimiter.charge(entry.getSerializedSize()));
             throw failed;
         }
     }
@@ -146,15 +146,15 @@ final class FollowerAdmission {
     /// If its thread for the log fails, Ratis stops the member, and neither reports that nor completes the request. It
     /// fails at the next entry after a snapshot that ends before the log does.
     private AppendEntriesReplyProto appendAndWait(AppendEntriesRequestProto request) throws IOException {
-        var member = division();
-        var reply = server.appendEntriesAsync(request);
+        var division = division();
+        var replyFuture = server.appendEntriesAsync(request);
         while (true) {
             try {
-                return reply.get(ALIVE_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                return replyFuture.get(ALIVE_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException pending) {
-                if (!member.getInfo().isAlive()) {
+                if (!division.getInfo().isAlive()) {
                     var failure = new IOException("the Raft member has stopped", pending);
-                    member.getStateMachine().event().notifyLogFailed(failure, null);
+                    division.getStateMachine().event().notifyLogFailed(failure, null);
                     throw failure;
                 }
             } catch (ExecutionException failed) {
@@ -170,12 +170,12 @@ final class FollowerAdmission {
     private void checkEntries(AppendEntriesRequestProto request) throws IOException {
         var snapshot = division().getStateMachine().getLatestSnapshot();
         long firstIndex = request.getEntries(0).getIndex();
-        long term = snapshot != null && firstIndex == snapshot.getIndex() + 1 ? snapshot.getTerm() : 1;
-        term = Math.max(term, request.getPreviousLog().getTerm());
+        long termMin = snapshot != null && firstIndex == snapshot.getIndex() + 1 ? snapshot.getTerm() : 1;
+        termMin = Math.max(termMin, request.getPreviousLog().getTerm());
         for (var entry : request.getEntriesList()) {
-            requireValid(entry.getTerm() >= term, "term");
+            requireValid(entry.getTerm() >= termMin, "term");
             requireValid(entry.getSerializedSize() <= RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
-            term = entry.getTerm();
+            termMin = entry.getTerm();
             switch (entry.getLogEntryBodyCase()) {
                 case STATEMACHINELOGENTRY -> checkChange(entry.getStateMachineLogEntry());
                 case CONFIGURATIONENTRY -> checkMembers(entry.getConfigurationEntry());
@@ -192,43 +192,45 @@ final class FollowerAdmission {
                 !change.hasStateMachineEntry() && change.getType() == StateMachineLogEntryProto.Type.WRITE, "entry");
         var entry = ControlEntry.parseFrom(requireParsable(ControlEntry.getDescriptor(), change.getLogData()));
         requireValid(
-                !StateLimits.addsData(entry)
+                !StateLimits.mayGrowState(entry)
                         || StateLimits.describeInvalidField(entry).isEmpty(),
                 "entry");
     }
 
     private ByteBuffer requireParsable(Descriptor type, ByteString bytes) throws IOException {
         long parsedBytes = StateLimits.estimateParsedBytes(type, bytes.asReadOnlyByteBuffer());
-        requireValid(parsedBytes <= limits.parsedBytesMax(), "content");
+        requireValid(parsedBytes <= limits.parsedHeapBytesMax(), "content");
         if (!StateLimits.heapAllowsParsing(parsedBytes)) {
             throw new IOException("the heap of this sentinel is too full for the message");
         }
         return bytes.asReadOnlyByteBuffer();
     }
 
-    private static void checkMembers(RaftConfigurationProto members) throws IOException {
+    private static void checkMembers(RaftConfigurationProto raftConfiguration) throws IOException {
         requireValid(
-                members.getPeersCount() > 0 && members.getListenersCount() + members.getOldListenersCount() == 0,
+                raftConfiguration.getPeersCount() > 0
+                        && raftConfiguration.getListenersCount() + raftConfiguration.getOldListenersCount() == 0,
                 "list of members");
-        RaftMessages.checkMembers(members.getOldPeersList(), members.getPeersList());
+        RaftMessages.checkMembers(raftConfiguration.getOldPeersList(), raftConfiguration.getPeersList());
     }
 
     /// Later entries do not count, so that a new leader can always replace entries that were never committed.
     private boolean hasRoomFor(List<LogEntryProto> entries, long replacedCount) throws IOException {
         forgetAppliedEntries();
-        var earlier =
+        var earlierEntrySizes =
                 unappliedBytesByIndex.headMap(entries.getFirst().getIndex()).values();
-        long earlierBytes = earlier.stream().mapToLong(Integer::longValue).sum();
-        long terms =
+        long earlierBytes =
+                earlierEntrySizes.stream().mapToLong(Integer::longValue).sum();
+        long distinctTermCount =
                 entries.stream().mapToLong(LogEntryProto::getTerm).distinct().count();
         long newBytes = entries.stream()
                 .mapToLong(entry -> HEAP_BYTES_PER_UNAPPLIED_ENTRY + entry.getSerializedSize())
                 .sum();
-        return earlier.size() <= UNAPPLIED_ENTRIES_MAX
-                && earlierBytes + (terms - 1) * HEAP_BYTES_PER_TERM <= limits.heapBytes() / 2
+        return earlierEntrySizes.size() <= UNAPPLIED_ENTRIES_MAX
+                && earlierBytes + (distinctTermCount - 1) * HEAP_BYTES_PER_TERM <= limits.heapBudgetBytes() / 2
                 && MeasuredHeap.allowsGrowth(earlierBytes + newBytes, newBytes)
-                && changeRate.hasTokens()
-                && (memberListRate.hasTokens()
+                && changeRateLimiter.refillAndCheckTokens()
+                && (memberListRateLimiter.refillAndCheckTokens()
                         || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) && replacedCount == 0));
     }
 
@@ -236,8 +238,8 @@ final class FollowerAdmission {
     private long firstConflictIndex(List<LogEntryProto> entries) throws IOException {
         var log = division().getRaftLog();
         for (var entry : entries) {
-            var present = log.getTermIndex(entry.getIndex());
-            if (present != null && present.getTerm() != entry.getTerm()) {
+            var existingTermIndex = log.getTermIndex(entry.getIndex());
+            if (existingTermIndex != null && existingTermIndex.getTerm() != entry.getTerm()) {
                 return entry.getIndex();
             }
         }
@@ -247,8 +249,8 @@ final class FollowerAdmission {
     private void chargeExistingLog() throws IOException {
         var log = division().getRaftLog();
         // A snapshot that is not loaded yet can put the log's end far beyond the last applied entry.
-        long first = Math.max(division().getInfo().getLastAppliedIndex(), log.getSnapshotIndex()) + 1;
-        for (long index = first; index < log.getNextIndex(); index++) {
+        long firstUnappliedIndex = Math.max(division().getInfo().getLastAppliedIndex(), log.getSnapshotIndex()) + 1;
+        for (long index = firstUnappliedIndex; index < log.getNextIndex(); index++) {
             var entry = log.get(index);
             if (entry != null) {
                 chargeUnapplied(entry);
@@ -267,27 +269,28 @@ final class FollowerAdmission {
     private void chargeEntry(LogEntryProto entry) {
         chargeUnapplied(entry);
         if (entry.hasStateMachineLogEntry()) {
-            changeRate.charge(entry.getStateMachineLogEntry().getLogData().size());
+            changeRateLimiter.charge(
+                    entry.getStateMachineLogEntry().getLogData().size());
         } else if (entry.hasConfigurationEntry()) {
-            memberListRate.charge(entry.getSerializedSize());
+            memberListRateLimiter.charge(entry.getSerializedSize());
         }
     }
 
-    synchronized InstallSnapshotReplyProto installSnapshot(ByteBuffer bytes) throws IOException {
-        var request = RaftMessages.parse(InstallSnapshotRequestProto.getDefaultInstance(), bytes);
+    synchronized InstallSnapshotReplyProto installSnapshot(ByteBuffer serializedRequest) throws IOException {
+        var request = RaftMessages.parse(InstallSnapshotRequestProto.getDefaultInstance(), serializedRequest);
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
-        var members = request.getLastRaftConfigurationLogEntryProto();
-        RaftMessages.checkTermOrIndex(members.getTerm());
-        RaftMessages.checkTermOrIndex(members.getIndex());
-        checkMembers(members.getConfigurationEntry());
-        checkSnapshotState(checkedSnapshotFile(request));
-        if (!memberListRate.hasTokens()
+        var configurationEntry = request.getLastRaftConfigurationLogEntryProto();
+        RaftMessages.checkTermOrIndex(configurationEntry.getTerm());
+        RaftMessages.checkTermOrIndex(configurationEntry.getIndex());
+        checkMembers(configurationEntry.getConfigurationEntry());
+        checkSnapshotState(validatedSnapshotBytes(request));
+        if (!memberListRateLimiter.refillAndCheckTokens()
                 || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
             throw new IOException("this sentinel cannot take another snapshot yet");
         }
-        memberListRate.charge(members.getSerializedSize());
+        memberListRateLimiter.charge(configurationEntry.getSerializedSize());
         forgetAppliedEntries();
-        var reply = installOrCleanUp(request);
+        var reply = installSnapshotOrCleanUp(request);
         if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
             chargeSkippedEntries(request.getSnapshotChunk().getTermIndex().getIndex());
         }
@@ -295,31 +298,32 @@ final class FollowerAdmission {
     }
 
     /// After a failure or a crash, Ratis leaves its temporary files. A failure may leave the state machine paused.
-    private InstallSnapshotReplyProto installOrCleanUp(InstallSnapshotRequestProto request) throws IOException {
-        var temporary = division().getRaftStorage().getStorageDir().getTmpDir();
-        FileUtils.deleteFully(temporary);
-        var renamed = request.toBuilder();
-        renamed.getSnapshotChunkBuilder().setRequestId(SNAPSHOT_REQUEST_ID);
+    private InstallSnapshotReplyProto installSnapshotOrCleanUp(InstallSnapshotRequestProto request) throws IOException {
+        var tempDirectory = division().getRaftStorage().getStorageDir().getTmpDir();
+        FileUtils.deleteFully(tempDirectory);
+        var requestWithFixedId = request.toBuilder();
+        requestWithFixedId.getSnapshotChunkBuilder().setRequestId(SNAPSHOT_REQUEST_ID);
         try {
-            return server.installSnapshot(renamed.build());
+            return server.installSnapshot(requestWithFixedId.build());
         } catch (IOException failure) {
-            var machine = division().getStateMachine();
-            if (machine.getLifeCycleState() == LifeCycle.State.PAUSED) {
-                machine.event().notifyLogFailed(failure, null);
+            var stateMachine = division().getStateMachine();
+            if (stateMachine.getLifeCycleState() == LifeCycle.State.PAUSED) {
+                stateMachine.event().notifyLogFailed(failure, null);
             }
-            FileUtils.deleteFully(temporary);
+            FileUtils.deleteFully(tempDirectory);
             throw failure;
         }
     }
 
     /// Ratis frees an entry when it applies it. So it keeps the entries that a snapshot skips, until it stops.
     private void chargeSkippedEntries(long snapshotIndex) throws IOException {
-        var covered = unappliedBytesByIndex.headMap(snapshotIndex, true);
-        if (division().getStateMachine() instanceof ControlMachine machine) {
-            machine.addRetainedHeapBytes(
-                    covered.values().stream().mapToLong(Integer::longValue).sum());
+        var entriesCoveredBySnapshot = unappliedBytesByIndex.headMap(snapshotIndex, true);
+        if (division().getStateMachine() instanceof ControlMachine stateMachine) {
+            stateMachine.addRetainedHeapBytes(entriesCoveredBySnapshot.values().stream()
+                    .mapToLong(Integer::longValue)
+                    .sum());
         }
-        covered.clear();
+        entriesCoveredBySnapshot.clear();
     }
 
     private void forgetAppliedEntries() throws IOException {
@@ -330,34 +334,36 @@ final class FollowerAdmission {
 
     /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's
     /// id.
-    private static ByteString checkedSnapshotFile(InstallSnapshotRequestProto request) throws IOException {
-        var snapshot = request.getSnapshotChunk();
-        var last = snapshot.getTermIndex();
-        RaftMessages.checkTermOrIndex(last.getIndex());
-        requireValid(last.getTerm() > 0 && last.getTerm() <= request.getLeaderTerm(), "term");
-        requireValid(snapshot.getDone() && snapshot.getFileChunksCount() == 1, "snapshot");
-        var file = snapshot.getFileChunks(0);
-        var name = "sm/" + SimpleStateMachineStorage.getSnapshotFileName(last.getTerm(), last.getIndex());
+    private static ByteString validatedSnapshotBytes(InstallSnapshotRequestProto request) throws IOException {
+        var snapshotChunk = request.getSnapshotChunk();
+        var lastIncluded = snapshotChunk.getTermIndex();
+        RaftMessages.checkTermOrIndex(lastIncluded.getIndex());
+        requireValid(lastIncluded.getTerm() > 0 && lastIncluded.getTerm() <= request.getLeaderTerm(), "term");
+        requireValid(snapshotChunk.getDone() && snapshotChunk.getFileChunksCount() == 1, "snapshot");
+        var fileChunk = snapshotChunk.getFileChunks(0);
+        var expectedFileName =
+                "sm/" + SimpleStateMachineStorage.getSnapshotFileName(lastIncluded.getTerm(), lastIncluded.getIndex());
         requireValid(
-                snapshot.getRequestId().matches("[0-9a-f-]{36}")
-                        && file.getFilename().equals(name),
+                snapshotChunk.getRequestId().matches("[0-9a-f-]{36}")
+                        && fileChunk.getFilename().equals(expectedFileName),
                 "file name");
         var digest = MD5FileUtil.newMD5();
-        digest.update(file.getData().asReadOnlyByteBuffer());
-        boolean isIntact = file.getFileDigest().equals(ByteString.copyFrom(digest.digest()));
-        requireValid(file.getDone() && file.getOffset() == 0 && isIntact, "snapshot");
-        return file.getData();
+        digest.update(fileChunk.getData().asReadOnlyByteBuffer());
+        boolean isIntact = fileChunk.getFileDigest().equals(ByteString.copyFrom(digest.digest()));
+        requireValid(fileChunk.getDone() && fileChunk.getOffset() == 0 && isIntact, "snapshot");
+        return fileChunk.getData();
     }
 
-    private void checkSnapshotState(ByteString file) throws IOException {
-        var next = ControlSnapshot.parseFrom(requireParsable(ControlSnapshot.getDescriptor(), file));
-        var refusal = StateLimits.describeInvalidField(next)
-                .or(() -> limits.followerRefusalReason(state.get().snapshot(), next));
+    private void checkSnapshotState(ByteString snapshotBytes) throws IOException {
+        var receivedSnapshot =
+                ControlSnapshot.parseFrom(requireParsable(ControlSnapshot.getDescriptor(), snapshotBytes));
+        var refusal = StateLimits.describeInvalidField(receivedSnapshot)
+                .or(() -> limits.followerRefusalReason(currentState.get().snapshot(), receivedSnapshot));
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
         }
         try {
-            ControlState.requireLoadable(next);
+            ControlState.requireLoadable(receivedSnapshot);
         } catch (RuntimeException unusable) { // once it is on disk, each start would fail
             throw new IOException("this sentinel cannot use the snapshot: " + unusable, unusable);
         }

@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
 /// only once.
 final class GroupClient implements AutoCloseable {
     /// How long a request is repeated if most members cannot be reached.
-    private static final long UNREACHABLE_MS_MAX = 2_000;
+    private static final long MAJORITY_UNREACHABLE_MS_MAX = 2_000;
 
     /// How long to wait for a member before asking who leads.
-    private static final long MEMBER_WAIT_MS = 250;
+    private static final long MEMBER_REPLY_WAIT_MS = 250;
 
     /// How many addresses outside the given members one request may try, because a reply can name any leader.
     static final int UNKNOWN_LEADERS_MAX = 3;
@@ -60,9 +60,9 @@ final class GroupClient implements AutoCloseable {
     /// One permit for each open attempt of a request besides its first. Each has a thread and a call, for which
     /// the caller is not charged.
     private static final Semaphore EXTRA_ATTEMPT_PERMITS =
-            new Semaphore((int) (StateLimits.PROCESS_WIDE.heapBytes() >> 15));
+            new Semaphore((int) (StateLimits.PROCESS_WIDE.heapBudgetBytes() >> 15));
 
-    private final ClientId id = ClientId.randomId();
+    private final ClientId clientId = ClientId.randomId();
     private final RaftTransport transport;
     private volatile boolean isClosed;
 
@@ -79,41 +79,44 @@ final class GroupClient implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer: the entry may or may not be committed
     RaftClientReply submit(List<Peer> members, ControlEntry.Builder entry) throws IOException {
-        long call = CallId.getAndIncrement();
+        long callId = CallId.getAndIncrement();
         var message = Message.valueOf(ByteString.copyFrom(entry.build().toByteArray()));
         return send(
                 members,
                 entry.hasProposal() ? StateLimits.PROCESS_WIDE.stateBytesMax() : 0,
                 to -> RaftClientRequest.newBuilder()
-                        .setClientId(id)
+                        .setClientId(clientId)
                         .setServerId(to)
                         .setGroupId(RaftIds.GROUP_ID)
-                        .setCallId(call)
+                        .setCallId(callId)
                         .setMessage(message)
                         .setType(RaftClientRequest.writeRequestType())
                         .build());
     }
 
     /// Replaces the members, if the group still has the existing ones.
-    void changeMembers(List<Peer> existing, List<Peer> next) throws IOException {
-        RaftIds.PROCESS_WIDE.admitAll(existing);
-        RaftIds.PROCESS_WIDE.admitAll(next);
-        long call = CallId.getAndIncrement();
+    void changeMembers(List<Peer> existingMembers, List<Peer> newMembers) throws IOException {
+        RaftIds.PROCESS_WIDE.addAllWithinHeapLimit(existingMembers);
+        RaftIds.PROCESS_WIDE.addAllWithinHeapLimit(newMembers);
+        long callId = CallId.getAndIncrement();
         var arguments = SetConfigurationRequest.Arguments.newBuilder()
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                .setServersInCurrentConf(existing.stream().map(Peer::toRaftPeer).toList())
-                .setServersInNewConf(next.stream().map(Peer::toRaftPeer).toList())
+                .setServersInCurrentConf(
+                        existingMembers.stream().map(Peer::toRaftPeer).toList())
+                .setServersInNewConf(newMembers.stream().map(Peer::toRaftPeer).toList())
                 .build();
-        var change = startCall(
-                () -> send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftIds.GROUP_ID, call, arguments)));
+        var changeReply = startCall(() -> send(
+                existingMembers,
+                0,
+                to -> new SetConfigurationRequest(clientId, to, RaftIds.GROUP_ID, callId, arguments)));
         // If the leader has missed a reply from a new member, it learns that the member is up to date only after
         // sending another entry.
-        Future<RaftClientReply> emptyEntry = null;
-        long periodMs = NO_OP_PERIOD_MS_MIN;
-        while (awaitReply(change, periodMs) == null) {
-            periodMs = Math.min(periodMs + periodMs / 2, NO_OP_PERIOD_MS_MAX);
-            if (emptyEntry == null || emptyEntry.isDone()) {
-                emptyEntry = startCall(() -> submit(existing, noOpEntry()));
+        Future<RaftClientReply> noOpReply = null;
+        long noOpPeriodMs = NO_OP_PERIOD_MS_MIN;
+        while (awaitReply(changeReply, noOpPeriodMs) == null) {
+            noOpPeriodMs = Math.min(noOpPeriodMs + noOpPeriodMs / 2, NO_OP_PERIOD_MS_MAX);
+            if (noOpReply == null || noOpReply.isDone()) {
+                noOpReply = startCall(() -> submit(existingMembers, noOpEntry()));
             }
         }
     }
@@ -124,18 +127,19 @@ final class GroupClient implements AutoCloseable {
     void transferLeadership(Peer leader, Peer successor, long timeoutMs) throws IOException {
         transport.addRaftPeers(List.of(leader.toRaftPeer()));
         var request = new TransferLeadershipRequest(
-                id, leader.raftId(), RaftIds.GROUP_ID, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
-        if (!transport.send(request, timeoutMs + MEMBER_WAIT_MS, 0).isSuccess()) {
+                clientId, leader.raftId(), RaftIds.GROUP_ID, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
+        if (!transport.send(request, timeoutMs + MEMBER_REPLY_WAIT_MS, 0).isSuccess()) {
             throw new IOException(successor.address() + " has not become the leader");
         }
     }
 
-    /// @param mapBytesMax see [RaftTransport#send]
-    private RaftClientReply send(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request)
+    /// @param replyMapBytesMax see [RaftTransport#send]
+    private RaftClientReply send(
+            List<Peer> members, int replyMapBytesMax, Function<RaftPeerId, RaftClientRequest> requestFactory)
             throws IOException {
-        RaftIds.PROCESS_WIDE.admitAll(members);
+        RaftIds.PROCESS_WIDE.addAllWithinHeapLimit(members);
         transport.addRaftPeers(members.stream().map(Peer::toRaftPeer).toList());
-        try (var attempts = new Attempts(members, mapBytesMax, request)) {
+        try (var attempts = new Attempts(members, replyMapBytesMax, requestFactory)) {
             return attempts.sendUntilAnswered();
         }
     }
@@ -143,14 +147,14 @@ final class GroupClient implements AutoCloseable {
     /// The attempts to get one request to the leader.
     private final class Attempts implements AutoCloseable {
         private final List<Peer> members;
-        private final int mapBytesMax;
+        private final int replyMapBytesMax;
         private final Function<RaftPeerId, RaftClientRequest> requestFactory;
         private final long startedAtNs = System.nanoTime();
         private final Map<RaftPeerId, Future<RaftClientReply>> pendingCalls = new HashMap<>();
         private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
         /// Why the last attempt at a member has failed.
-        private final Map<RaftPeerId, String> failures = new LinkedHashMap<>();
+        private final Map<RaftPeerId, String> failureByMember = new LinkedHashMap<>();
 
         private final Set<Peer> unknownLeaders = new HashSet<>();
 
@@ -158,17 +162,17 @@ final class GroupClient implements AutoCloseable {
         private @Nullable RaftPeerId suggestedLeader;
 
         private int nextMemberIndex;
-        private int heldPermits;
+        private int heldExtraAttemptPermits;
 
-        Attempts(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> requestFactory) {
+        Attempts(List<Peer> members, int replyMapBytesMax, Function<RaftPeerId, RaftClientRequest> requestFactory) {
             this.members = members;
-            this.mapBytesMax = mapBytesMax;
+            this.replyMapBytesMax = replyMapBytesMax;
             this.requestFactory = requestFactory;
         }
 
         RaftClientReply sendUntilAnswered() throws IOException {
             while (true) {
-                failIfTimedOut();
+                throwIfShouldGiveUp();
                 var reply = trySendTo(nextRecipient());
                 if (reply != null) {
                     return reply;
@@ -176,22 +180,23 @@ final class GroupClient implements AutoCloseable {
             }
         }
 
-        private void failIfTimedOut() throws IOException {
+        private void throwIfShouldGiveUp() throws IOException {
             if (isClosed || members.isEmpty()) {
                 throw new IOException("this sentinel is leaving its group");
             }
             if (Context.current().isCancelled()) {
                 throw new IOException("the caller no longer waits");
             }
-            if (elapsedMs() >= RaftMessages.REQUEST_MS_MAX) {
-                throw new IOException(
-                        "no majority of the sentinels has agreed within " + RaftMessages.REQUEST_MS_MAX / 1000 + " s");
+            if (elapsedMs() >= RaftMessages.REQUEST_TIMEOUT_MS_MAX) {
+                throw new IOException("no majority of the sentinels has agreed within "
+                        + RaftMessages.REQUEST_TIMEOUT_MS_MAX / 1000 + " s");
             }
-            long failed = members.stream()
-                    .filter(member -> failures.containsKey(member.raftId()))
+            long failedMemberCount = members.stream()
+                    .filter(member -> failureByMember.containsKey(member.raftId()))
                     .count();
-            if (2 * failed >= members.size() && elapsedMs() > UNREACHABLE_MS_MAX) {
-                throw new IOException("no majority of the sentinels answers: " + String.join("; ", failures.values()));
+            if (2 * failedMemberCount >= members.size() && elapsedMs() > MAJORITY_UNREACHABLE_MS_MAX) {
+                throw new IOException(
+                        "no majority of the sentinels answers: " + String.join("; ", failureByMember.values()));
             }
         }
 
@@ -201,41 +206,43 @@ final class GroupClient implements AutoCloseable {
 
         /// The leader as far as it is known, or else the members in turn.
         private RaftPeerId nextRecipient() {
-            var named = suggestedLeader;
+            var hintedLeader = suggestedLeader;
             suggestedLeader = null;
-            return named != null
-                    ? named
+            return hintedLeader != null
+                    ? hintedLeader
                     : transport
-                            .leader()
-                            .filter(leader -> !failures.containsKey(leader))
+                            .leaderId()
+                            .filter(leader -> !failureByMember.containsKey(leader))
                             .orElseGet(() -> members.get(nextMemberIndex++ % members.size())
                                     .raftId());
         }
 
         /// Returns null if there is no decision yet.
         private @Nullable RaftClientReply trySendTo(RaftPeerId member) throws IOException {
-            if (pendingCalls.size() > heldPermits && !pendingCalls.containsKey(member)) {
+            if (pendingCalls.size() > heldExtraAttemptPermits && !pendingCalls.containsKey(member)) {
                 if (!EXTRA_ATTEMPT_PERMITS.tryAcquire()) {
                     throw new IOException("too many requests wait for sentinels that do not answer");
                 }
-                heldPermits++;
+                heldExtraAttemptPermits++;
             }
             var call = pendingCalls.computeIfAbsent(
                     member,
                     _ -> startCall(context.wrap(() -> transport.send(
-                            requestFactory.apply(member), RaftMessages.REQUEST_MS_MAX - elapsedMs(), mapBytesMax))));
+                            requestFactory.apply(member),
+                            RaftMessages.REQUEST_TIMEOUT_MS_MAX - elapsedMs(),
+                            replyMapBytesMax))));
             RaftClientReply reply;
             try {
-                reply = awaitReply(call, MEMBER_WAIT_MS);
-            } catch (SetConfigurationException | InterruptedIOException end) {
-                throw end;
+                reply = awaitReply(call, MEMBER_REPLY_WAIT_MS);
+            } catch (SetConfigurationException | InterruptedIOException fatalFailure) {
+                throw fatalFailure;
             } catch (IOException failed) {
                 pendingCalls.remove(member);
-                failures.put(member, ErrorText.of(failed));
+                failureByMember.put(member, ErrorText.of(failed));
                 backOff();
                 return null;
             }
-            failures.remove(member);
+            failureByMember.remove(member);
             if (reply == null) {
                 return null;
             }
@@ -250,8 +257,8 @@ final class GroupClient implements AutoCloseable {
 
         private void handleRefusal(RaftPeerId member, RaftClientReply reply) throws IOException {
             switch (reply.getException()) {
-                case NotLeaderException follower -> {
-                    var leader = follower.getSuggestedLeader();
+                case NotLeaderException notLeader -> {
+                    var leader = notLeader.getSuggestedLeader();
                     if (leader != null) {
                         suggestedLeader = leader.getId();
                         // The addresses in the log may be older than those that the caller knows.
@@ -279,7 +286,7 @@ final class GroupClient implements AutoCloseable {
         @Override
         public void close() throws IOException {
             context.close();
-            EXTRA_ATTEMPT_PERMITS.release(heldPermits);
+            EXTRA_ATTEMPT_PERMITS.release(heldExtraAttemptPermits);
             while (Context.current().isCancelled()
                     && !isClosed
                     && !pendingCalls.values().stream().allMatch(Future::isDone)) {
@@ -300,11 +307,11 @@ final class GroupClient implements AutoCloseable {
             throws IOException {
         try {
             return call.get(timeoutMs, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException slow) {
+        } catch (TimeoutException timeout) {
             return null;
         } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof IOException known
-                    ? known
+            throw failed.getCause() instanceof IOException ioFailure
+                    ? ioFailure
                     : new IOException(ErrorText.of(failed), failed);
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();

@@ -20,29 +20,33 @@ import org.apache.ratis.server.protocol.TermIndex;
 /// section 3.10 of Ongaro's dissertation).
 ///
 /// @param members all members, with the leader
-/// @param isSuitable which members may succeed it; they must be a majority
+/// @param isSuitableSuccessor which members may succeed it; they must be a majority
 record LeaderReplacement(
-        RaftTransport transport, Peer self, List<Peer> members, Peer leader, Predicate<HostAndPort> isSuitable) {
+        RaftTransport transport,
+        Peer self,
+        List<Peer> members,
+        Peer leader,
+        Predicate<HostAndPort> isSuitableSuccessor) {
     /// A member with the last entry of its log.
-    record Candidate(Peer peer, TermIndexProto lastEntry) {}
+    record Candidate(Peer peer, TermIndexProto lastLogEntry) {}
 
     /// The member with the newest log among the first majority that answers, without the leader. Any other one might
     /// not get their votes.
     ///
     /// @return empty if the group has no majority without its leader
     Optional<Candidate> findSuccessor() throws InterruptedIOException {
-        var others = members.stream()
-                .filter(member -> !member.equals(leader) && isSuitable.test(member.address()))
+        var suitableMembers = members.stream()
+                .filter(member -> !member.equals(leader) && isSuitableSuccessor.test(member.address()))
                 .toList();
         var answers = new LinkedBlockingQueue<Optional<Candidate>>();
-        others.forEach(
+        suitableMembers.forEach(
                 member -> Thread.ofVirtual().name("last entry").start(() -> answers.add(askForLastEntry(member))));
         var candidates = new ArrayList<Candidate>();
         try {
-            for (int i = 0; i < others.size(); i++) {
+            for (int i = 0; i < suitableMembers.size(); i++) {
                 answers.take().ifPresent(candidates::add);
                 if (2 * candidates.size() > members.size()) {
-                    return candidates.stream().max(Comparator.comparing(each -> TermIndex.valueOf(each.lastEntry)));
+                    return candidates.stream().max(Comparator.comparing(each -> TermIndex.valueOf(each.lastLogEntry)));
                 }
             }
             return Optional.empty();
@@ -69,14 +73,14 @@ record LeaderReplacement(
     void startElection(Candidate successor) throws IOException {
         var ignored = transport.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(requestHeader(leader, successor.peer))
-                .setLeaderLastEntry(successor.lastEntry)
+                .setLeaderLastEntry(successor.lastLogEntry)
                 .build());
     }
 
-    private static RaftRpcRequestProto.Builder requestHeader(Peer from, Peer to) {
+    private static RaftRpcRequestProto.Builder requestHeader(Peer sender, Peer recipient) {
         return RaftRpcRequestProto.newBuilder()
                 .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP_ID.toByteString()))
-                .setRequestorId(from.raftId().toByteString())
-                .setReplyId(to.raftId().toByteString());
+                .setRequestorId(sender.raftId().toByteString())
+                .setReplyId(recipient.raftId().toByteString());
     }
 }

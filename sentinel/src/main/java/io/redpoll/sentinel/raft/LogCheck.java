@@ -27,48 +27,49 @@ final class LogCheck {
     private final Path groupDirectory;
 
     /// The file that is being read.
-    private Path currentFile;
+    private Path fileBeingChecked;
 
     /// The last entry of the snapshot and of the segments so far.
     private TermIndex lastEntry = TermIndex.valueOf(0, -1);
 
-    private boolean hasMembersInLog;
+    private boolean hasConfigurationEntry;
 
     private LogCheck(Path groupDirectory) {
         this.groupDirectory = groupDirectory;
-        this.currentFile = groupDirectory;
+        this.fileBeingChecked = groupDirectory;
     }
 
     /// The first file that is damaged or missing; empty if there is none.
     ///
     /// @param directory the Raft directory, which must have data
     /// @throws FileSystemException if a file cannot be opened, which says nothing about its content
-    static Optional<Path> findDamagedFile(Path directory, Path peerFile) throws FileSystemException {
+    static Optional<Path> findDamagedFile(Path directory, Path peerIdFile) throws FileSystemException {
         var check = new LogCheck(new RaftDirectory(directory).groupDirectory());
         try {
-            check.verifyChecksum(peerFile);
-            check.readSnapshots();
-            check.readSegments();
-            check.readVote();
-            check.readMembers();
+            check.verifyChecksum(peerIdFile);
+            check.verifySnapshots();
+            check.verifySegments();
+            check.verifyVoteFile();
+            check.verifyMembersFile();
             return Optional.empty();
         } catch (FileSystemException unreadable) {
             throw unreadable;
         } catch (IOException | RuntimeException damaged) {
-            return Optional.of(check.currentFile);
+            return Optional.of(check.fileBeingChecked);
         }
     }
 
     /// A crash may have come between a file and its checksum, so a missing checksum is no damage.
-    private void verifyChecksum(Path checked) throws IOException {
-        currentFile = checked;
-        requireIntact(Files.exists(currentFile));
-        var stored = MD5FileUtil.readStoredMd5ForFile(currentFile.toFile());
-        requireIntact(stored == null || stored.equals(MD5FileUtil.computeMd5ForFile(currentFile.toFile())));
+    private void verifyChecksum(Path file) throws IOException {
+        fileBeingChecked = file;
+        requireIntact(Files.exists(fileBeingChecked));
+        var storedChecksum = MD5FileUtil.readStoredMd5ForFile(fileBeingChecked.toFile());
+        requireIntact(storedChecksum == null
+                || storedChecksum.equals(MD5FileUtil.computeMd5ForFile(fileBeingChecked.toFile())));
     }
 
     /// Ratis may load either of the snapshots that it keeps.
-    private void readSnapshots() throws IOException {
+    private void verifySnapshots() throws IOException {
         for (var snapshot : listSubdirectory("sm")) {
             if (SimpleStateMachineStorage.SNAPSHOT_REGEX
                     .matcher(String.valueOf(snapshot.getFileName()))
@@ -79,15 +80,15 @@ final class LogCheck {
         }
     }
 
-    private void readSegments() throws IOException {
+    private void verifySegments() throws IOException {
         var segments = listSubdirectory("current").stream()
                 .flatMap(path -> Optional.ofNullable(LogSegmentPath.matchLogSegment(path)).stream())
                 .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
                 .toList();
         for (var segment : segments) {
-            currentFile = segment.getPath();
+            fileBeingChecked = segment.getPath();
             LogSegment.readSegmentFile(
-                    currentFile.toFile(),
+                    fileBeingChecked.toFile(),
                     segment.getStartEnd(),
                     RaftMessages.ENTRY_SIZE_MAX,
                     CorruptionPolicy.EXCEPTION,
@@ -95,7 +96,7 @@ final class LogCheck {
                     entry -> {
                         requireIntact(entry.getIndex() <= lastEntry.getIndex() + 1);
                         advanceLastEntry(TermIndex.valueOf(entry));
-                        hasMembersInLog |= entry.hasConfigurationEntry();
+                        hasConfigurationEntry |= entry.hasConfigurationEntry();
                     });
         }
     }
@@ -105,25 +106,25 @@ final class LogCheck {
     }
 
     /// The file is missing if the first start was interrupted.
-    private void readVote() throws IOException {
-        currentFile = RaftDirectory.voteFile(groupDirectory);
-        if (!Files.exists(currentFile)) {
+    private void verifyVoteFile() throws IOException {
+        fileBeingChecked = RaftDirectory.voteFile(groupDirectory);
+        if (!Files.exists(fileBeingChecked)) {
             requireIntact(listSubdirectory("current").isEmpty());
             return;
         }
-        var vote = new Properties();
-        try (var text = Files.newBufferedReader(currentFile, StandardCharsets.UTF_8)) {
-            vote.load(text);
+        var voteProperties = new Properties();
+        try (var reader = Files.newBufferedReader(fileBeingChecked, StandardCharsets.UTF_8)) {
+            voteProperties.load(reader);
         }
-        requireIntact(
-                vote.containsKey("votedFor") && Long.parseLong(vote.getProperty("term", "")) >= lastEntry.getTerm());
+        requireIntact(voteProperties.containsKey("votedFor")
+                && Long.parseLong(voteProperties.getProperty("term", "")) >= lastEntry.getTerm());
     }
 
     /// Ratis leaves the file empty on a full disk. It then takes the members from the log.
-    private void readMembers() throws IOException {
-        currentFile = RaftDirectory.membersFile(groupDirectory);
-        if (Files.exists(currentFile) && (Files.size(currentFile) > 0 || !hasMembersInLog)) {
-            var members = LogEntryProto.parseFrom(Files.readAllBytes(currentFile))
+    private void verifyMembersFile() throws IOException {
+        fileBeingChecked = RaftDirectory.membersFile(groupDirectory);
+        if (Files.exists(fileBeingChecked) && (Files.size(fileBeingChecked) > 0 || !hasConfigurationEntry)) {
+            var members = LogEntryProto.parseFrom(Files.readAllBytes(fileBeingChecked))
                     .getConfigurationEntry()
                     .getPeersList();
             requireIntact(!members.isEmpty());

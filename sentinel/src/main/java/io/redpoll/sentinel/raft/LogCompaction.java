@@ -9,7 +9,7 @@ import org.apache.ratis.rpc.CallId;
 /// Takes a snapshot when the entries since the last one are large. Ratis only counts them, and keeps all of them in
 /// the heap.
 final class LogCompaction implements PeriodicCheck {
-    static final long SNAPSHOT_THRESHOLD_BYTES = StateLimits.PROCESS_WIDE.heapBytes() / 8;
+    static final long SNAPSHOT_THRESHOLD_BYTES = StateLimits.PROCESS_WIDE.heapBudgetBytes() / 8;
 
     private static final long CHECK_INTERVAL_MS = 500;
     private static final ClientId CLIENT_ID = ClientId.randomId();
@@ -35,7 +35,7 @@ final class LogCompaction implements PeriodicCheck {
                     division.getId(),
                     RaftIds.GROUP_ID,
                     CallId.getAndIncrement(),
-                    RaftMessages.REQUEST_MS_MAX,
+                    RaftMessages.REQUEST_TIMEOUT_MS_MAX,
                     1);
             division.getRaftServer().snapshotManagement(request);
         }

@@ -15,21 +15,21 @@ final class LogPositions {
     private static final int RECENT_POSITIONS_MAX = 64;
 
     private final RaftServer server;
-    private final EntryRate unknownPositionRate;
+    private final EntryRate unknownPositionRateLimiter;
     private final Deque<TermIndexProto> recentUnknownPositions = new ArrayDeque<>();
 
     /// @param heapBytes the positions of one day take about an eighth of this
     LogPositions(RaftServer server, long heapBytes) {
         this.server = server;
-        this.unknownPositionRate = new EntryRate(heapBytes, Duration.ofDays(1), MonotonicClock.SYSTEM);
+        this.unknownPositionRateLimiter = new EntryRate(heapBytes, Duration.ofDays(1), MonotonicClock.SYSTEM);
     }
 
     /// Must be called before Ratis gets a position from another process.
     ///
     /// @throws IOException if the position is new and there have been too many
     void admit(TermIndexProto position) throws IOException {
-        var own = server.getDivision(RaftIds.GROUP_ID).getRaftLog().getTermIndex(position.getIndex());
-        if (own == null || own.getTerm() != position.getTerm()) {
+        var localTermIndex = server.getDivision(RaftIds.GROUP_ID).getRaftLog().getTermIndex(position.getIndex());
+        if (localTermIndex == null || localTermIndex.getTerm() != position.getTerm()) {
             admitUnknown(position);
         }
     }
@@ -38,7 +38,7 @@ final class LogPositions {
         if (recentUnknownPositions.contains(position)) {
             return;
         }
-        if (!unknownPositionRate.tryCharge(0)) {
+        if (!unknownPositionRateLimiter.tryCharge(0)) {
             throw new IOException("other sentinels have named too many entries that are not in this one's log");
         }
         if (recentUnknownPositions.size() == RECENT_POSITIONS_MAX) {

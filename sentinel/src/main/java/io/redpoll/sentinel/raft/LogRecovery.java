@@ -24,7 +24,7 @@ final class LogRecovery implements PeriodicCheck {
     private final ControlGroup group;
     private final Path directory;
     private boolean wasDiskFull;
-    private boolean wasSilentCandidate;
+    private boolean wasStalledCandidate;
     private boolean hasResumeFailed;
 
     /// Only a restart of the process sets such a log aside.
@@ -42,30 +42,30 @@ final class LogRecovery implements PeriodicCheck {
 
     @Override
     public void check() throws IOException, InterruptedException {
-        var disk = directory.toFile();
-        boolean isFull = disk.getTotalSpace() > 0 && disk.getUsableSpace() < FREE_DISK_BYTES_MIN;
-        var failure = group.logFailure();
-        if (failure != null) {
+        var directoryFile = directory.toFile();
+        boolean isDiskFull = directoryFile.getTotalSpace() > 0 && directoryFile.getUsableSpace() < FREE_DISK_BYTES_MIN;
+        var logFailure = group.logFailure();
+        if (logFailure != null) {
             LOG.log(
                     Level.WARNING,
                     "This sentinel cannot write its Raft log, and leaves the decisions to the others until it can: {0}",
-                    ErrorText.of(failure));
+                    ErrorText.of(logFailure));
         }
-        boolean isSilent = group.isSilentCandidate(
+        boolean isStalledCandidate = group.isStalledCandidate(
                 SILENT_ELECTION_TIMEOUTS_MAX * group.timing().electionTimeoutMsMax());
-        boolean mayBeStuck = !isFull
-                && (wasDiskFull || (wasSilentCandidate && isSilent))
+        boolean mayBeStuck = !isDiskFull
+                && (wasDiskFull || (wasStalledCandidate && isStalledCandidate))
                 && group.leaderAddress().isEmpty();
-        if (failure != null || mayBeStuck || group.needsRestartToFreeHeap()) {
+        if (logFailure != null || mayBeStuck || group.needsRestartToFreeHeap()) {
             group.suspend();
         }
-        wasDiskFull = isFull;
-        wasSilentCandidate = isSilent;
-        if (!isFull) {
+        wasDiskFull = isDiskFull;
+        wasStalledCandidate = isStalledCandidate;
+        if (!isDiskFull) {
             resumeMember();
         }
         if (group.isStateStale() && group.leaderAddress().isPresent()) {
-            group.runGroupMove(this::catchUp);
+            group.runGroupSwitch(this::catchUp);
             LOG.info("This sentinel writes its Raft log again");
         }
     }
@@ -75,7 +75,7 @@ final class LogRecovery implements PeriodicCheck {
         if (group.isBetweenGroups()) {
             throw new IOException("this sentinel has not completed its move to another group");
         }
-        group.catchUp();
+        group.catchUpWithLeader();
     }
 
     /// Ratis never frees a log that it has failed to open. So it gets another try only if that can succeed.

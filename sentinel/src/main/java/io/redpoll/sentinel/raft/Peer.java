@@ -19,15 +19,15 @@ public record Peer(String id, HostAndPort address) {
     /// The peer of a founding member of the group. Its id has no colon, because the names of JMX beans must not contain
     /// one.
     static Peer founder(HostAndPort address) {
-        var name = address.host().substring(0, Math.min(address.host().length(), HOST_LENGTH_IN_ID_MAX));
-        return new Peer(name.replace(':', '.') + "_" + address.port(), address);
+        var truncatedHost = address.host().substring(0, Math.min(address.host().length(), HOST_LENGTH_IN_ID_MAX));
+        return new Peer(truncatedHost.replace(':', '.') + "_" + address.port(), address);
     }
 
     /// The peers of the founding members. Of members that get the same id, the first one counts.
     static List<Peer> founders(List<HostAndPort> members) {
-        var byId = new LinkedHashMap<String, Peer>();
-        members.stream().map(Peer::founder).forEach(peer -> byId.putIfAbsent(peer.id(), peer));
-        return List.copyOf(byId.values());
+        var peersById = new LinkedHashMap<String, Peer>();
+        members.stream().map(Peer::founder).forEach(peer -> peersById.putIfAbsent(peer.id(), peer));
+        return List.copyOf(peersById.values());
     }
 
     /// Whether the address of a sentinel can be saved and read again.
@@ -43,7 +43,7 @@ public record Peer(String id, HostAndPort address) {
     }
 
     /// Whether this is a sentinel that has found its group by discovery, under its present or a former Raft id.
-    public boolean belongsTo(String sentinelId) {
+    public boolean belongsToSentinel(String sentinelId) {
         return id.startsWith(sentinelId + "_");
     }
 

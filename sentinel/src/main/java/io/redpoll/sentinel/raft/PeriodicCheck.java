@@ -27,7 +27,7 @@ interface PeriodicCheck {
                     Logger.getLogger(getClass().getName()).log(Level.SEVERE, "A check of the Raft member failed", bug);
                 }
             }
-        } catch (InterruptedException end) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }

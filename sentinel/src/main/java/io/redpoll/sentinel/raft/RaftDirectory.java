@@ -16,7 +16,7 @@ import org.apache.ratis.util.MD5FileUtil;
 public record RaftDirectory(Path path) {
     /// The file with the peer id. It is next to the Raft directory, because that directory must contain only Raft's own
     /// files.
-    private static final String PEER_FILE = "sentinel.peer";
+    private static final String PEER_ID_FILE_NAME = "sentinel.peer";
 
     public boolean hasData() {
         return Files.isDirectory(groupDirectory());
@@ -30,24 +30,24 @@ public record RaftDirectory(Path path) {
     /// Creates the directory for a new member.
     void create(String peerId) throws IOException {
         PrivateFiles.createDirectories(path);
-        var file = peerFile();
+        var file = peerIdFile();
         DurableFile.write(file, (peerId + "\n").getBytes(StandardCharsets.UTF_8));
         MD5FileUtil.saveMD5File(file.toFile(), MD5FileUtil.computeMd5ForFile(file.toFile()));
     }
 
     String peerId() throws IOException {
-        return Files.readString(peerFile()).strip();
+        return Files.readString(peerIdFile()).strip();
     }
 
-    private Path peerFile() {
-        return path.resolveSibling(PEER_FILE);
+    private Path peerIdFile() {
+        return path.resolveSibling(PEER_ID_FILE_NAME);
     }
 
     /// Replaces the file with the vote if it is empty, as Ratis leaves it on a full disk. The new file has a vote for
     /// the member itself, so the member cannot vote a second time in that term.
     ///
     /// @param term the latest term that the member has seen
-    void restoreEmptyVote(long term) throws IOException {
+    void rewriteVoteFileIfEmpty(long term) throws IOException {
         var file = voteFile(groupDirectory());
         if (Files.exists(file) && Files.size(file) == 0) {
             DurableFile.write(
@@ -57,19 +57,19 @@ public record RaftDirectory(Path path) {
 
     /// Ratis renames the directory of the snapshots before it puts a received one in its place. This undoes the first
     /// step if the second one did not follow.
-    void restoreSnapshots() throws IOException {
-        var snapshots = groupDirectory().resolve("sm");
-        if (!hasData() || !Files.notExists(snapshots)) {
+    void restoreSnapshotDirectory() throws IOException {
+        var snapshotDirectory = groupDirectory().resolve("sm");
+        if (!hasData() || !Files.notExists(snapshotDirectory)) {
             return;
         }
         try (var files = Files.list(groupDirectory())) {
-            var renamed = files.filter(
+            var newestTempDirectory = files.filter(
                             file -> String.valueOf(file.getFileName()).startsWith("sm.tmp"))
                     .max(Comparator.naturalOrder());
-            if (renamed.isPresent()) {
-                Files.move(renamed.get(), snapshots);
+            if (newestTempDirectory.isPresent()) {
+                Files.move(newestTempDirectory.get(), snapshotDirectory);
             } else {
-                Files.createDirectory(snapshots);
+                Files.createDirectory(snapshotDirectory);
             }
         }
     }
@@ -86,40 +86,41 @@ public record RaftDirectory(Path path) {
     /// its disk.
     ///
     /// @return a line for the log; empty if nothing is damaged
-    public Optional<String> setAsideIfDamaged() throws IOException {
-        restoreSnapshots();
-        var damaged = hasData() ? LogCheck.findDamagedFile(path, peerFile()) : Optional.<Path>empty();
-        if (damaged.isEmpty()) {
+    public Optional<String> quarantineIfDamaged() throws IOException {
+        restoreSnapshotDirectory();
+        var damagedFile = hasData() ? LogCheck.findDamagedFile(path, peerIdFile()) : Optional.<Path>empty();
+        if (damagedFile.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(setAside("The Raft log is damaged at " + damaged.get()));
+        return Optional.of(quarantine("The Raft log is damaged at " + damagedFile.get()));
     }
 
     /// @throws IOException if a file is damaged, or cannot be read
     void requireIntact() throws IOException {
-        var damaged = LogCheck.findDamagedFile(path, peerFile());
-        if (damaged.isPresent()) {
-            throw new IOException("cannot read " + damaged.get());
+        var damagedFile = LogCheck.findDamagedFile(path, peerIdFile());
+        if (damagedFile.isPresent()) {
+            throw new IOException("cannot read " + damagedFile.get());
         }
     }
 
     /// Moves the data out of the way, and returns a line for the log.
-    public String setAside(String reason) throws IOException {
-        var aside = path.resolveSibling(path.getFileName() + ".damaged");
-        FileUtils.deleteFully(aside);
-        Files.move(path, aside);
+    public String quarantine(String reason) throws IOException {
+        var quarantinePath = path.resolveSibling(path.getFileName() + ".damaged");
+        FileUtils.deleteFully(quarantinePath);
+        Files.move(path, quarantinePath);
         DurableFile.fsyncDirectoryOf(path);
-        return reason + ". This sentinel has moved it to " + aside + ", and starts as a new member. Check the disk";
+        return reason + ". This sentinel has moved it to " + quarantinePath
+                + ", and starts as a new member. Check the disk";
     }
 
     /// Deletes the data of a group. The directory is renamed first, so that a crash leaves no part of a log.
     public void delete() throws IOException {
-        var dropped = path.resolveSibling(path.getFileName() + ".dropped");
-        FileUtils.deleteFully(dropped);
+        var trashPath = path.resolveSibling(path.getFileName() + ".dropped");
+        FileUtils.deleteFully(trashPath);
         if (Files.exists(path)) {
-            Files.move(path, dropped);
+            Files.move(path, trashPath);
             DurableFile.fsyncDirectoryOf(path);
-            FileUtils.deleteFully(dropped);
+            FileUtils.deleteFully(trashPath);
         }
     }
 }

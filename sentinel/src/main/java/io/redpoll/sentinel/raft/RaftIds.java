@@ -15,43 +15,43 @@ final class RaftIds {
     /// All groups have the same name. Which sentinels belong together is determined by their ids.
     static final RaftGroupId GROUP_ID = RaftGroupId.valueOf(UUID.fromString("72656470-6f6c-4c00-8000-73656e74696e"));
 
-    static final RaftIds PROCESS_WIDE = new RaftIds(StateLimits.PROCESS_WIDE.heapBytes() / 4);
+    static final RaftIds PROCESS_WIDE = new RaftIds(StateLimits.PROCESS_WIDE.heapBudgetBytes() / 4);
 
     private final Set<String> knownIds = new HashSet<>();
-    private final long bytesMax;
-    private long usedBytes;
+    private final long heapBytesMax;
+    private long usedHeapBytes;
 
-    RaftIds(long bytesMax) {
-        this.bytesMax = bytesMax;
+    RaftIds(long heapBytesMax) {
+        this.heapBytesMax = heapBytesMax;
     }
 
     /// Adds an id that Ratis already has, even beyond the limit.
     synchronized void addUnchecked(String id) {
         if (knownIds.add(id)) {
-            usedBytes += heapBytesOf(id);
+            usedHeapBytes += heapBytesOf(id);
         }
     }
 
     /// Must be called before Ratis gets an id from another process.
     ///
     /// @throws IOException if the id is invalid, or if it is new and there are too many
-    synchronized void admit(String id) throws IOException {
+    synchronized void addWithinHeapLimit(String id) throws IOException {
         if (knownIds.contains(id)) {
             return;
         }
         RaftMessages.requireValid(!id.isEmpty() && id.length() <= StateLimits.TEXT_LENGTH_MAX, "id");
-        if (usedBytes >= bytesMax) {
+        if (usedHeapBytes >= heapBytesMax) {
             throw new IOException("a sentinel has met too many others, and must be restarted to meet a new one");
         }
-        if (!MeasuredHeap.allowsGrowth(usedBytes + heapBytesOf(id), heapBytesOf(id))) {
+        if (!MeasuredHeap.allowsGrowth(usedHeapBytes + heapBytesOf(id), heapBytesOf(id))) {
             throw new IOException("the heap is too full to meet another sentinel");
         }
         addUnchecked(id);
     }
 
-    void admitAll(List<Peer> members) throws IOException {
+    void addAllWithinHeapLimit(List<Peer> members) throws IOException {
         for (var member : members) {
-            admit(member.id());
+            addWithinHeapLimit(member.id());
         }
     }
 

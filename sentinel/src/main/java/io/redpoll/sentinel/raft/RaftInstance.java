@@ -49,8 +49,8 @@ final class RaftInstance implements AutoCloseable {
     final GroupClient client;
 
     private final DivisionInfo divisionInfo;
-    private final PeerServices service;
-    private final CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
+    private final PeerServices offeredPeerServices;
+    private final CompletableFuture<@Nullable Void> serverStarted = new CompletableFuture<>();
 
     /// @param initialPeers the founders of the group if `self` is among them. Any other sentinel gets the members
     ///     from the group, and does not vote before that
@@ -73,13 +73,13 @@ final class RaftInstance implements AutoCloseable {
         PrivateFiles.createDirectories(directory);
         stateMachine.addListener(listener);
         stateMachine.addListener(new PrivateLog(new RaftDirectory(directory).groupDirectory()));
-        var founders = initialPeers.contains(self) ? initialPeers : List.<Peer>of();
-        var properties = properties(timing, !hasRunBefore && founders.size() == 1);
+        var foundingMembers = initialPeers.contains(self) ? initialPeers : List.<Peer>of();
+        var properties = buildRaftProperties(timing, !hasRunBefore && foundingMembers.size() == 1);
         RaftServerConfigKeys.setStorageDir(properties, storageDirectories(directory, hasRunBefore));
         var parameters = RaftTransportType.configureServer(transport, properties);
         server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(id))
-                .setGroup(raftGroupOf(founders))
+                .setGroup(raftGroupOf(foundingMembers))
                 .setProperties(properties)
                 .setParameters(parameters)
                 .setStateMachine(stateMachine)
@@ -89,10 +89,10 @@ final class RaftInstance implements AutoCloseable {
         var division = server.getDivision(RaftIds.GROUP_ID);
         divisionInfo = division.getInfo();
         stateMachine.setNextIndexAtStart(division.getRaftLog().getNextIndex());
-        var own = new RaftService(server, stateMachine::state, transport::withCurrentAddress);
-        transport.setLocalService(own);
-        service = peerServer.offerServices(own);
-        started.complete(null);
+        var localService = new RaftService(server, stateMachine::state, transport::withCurrentAddress);
+        transport.setLocalService(localService);
+        offeredPeerServices = peerServer.offerServices(localService);
+        serverStarted.complete(null);
         client = new GroupClient(transport);
     }
 
@@ -127,24 +127,26 @@ final class RaftInstance implements AutoCloseable {
         if (cause != null) {
             return isRatisAssertionFailure(cause);
         }
-        var frames = failure.getStackTrace();
-        return frames.length > 0 && frames[0].getClassName().equals(Preconditions.class.getName());
+        var stackFrames = failure.getStackTrace();
+        return stackFrames.length > 0 && stackFrames[0].getClassName().equals(Preconditions.class.getName());
     }
 
-    /// @param isAlone whether this member founds a group of one, in which no other member can become the leader
-    private static RaftProperties properties(RaftTiming timing, boolean isAlone) {
+    /// @param isSoleFounder whether this member founds a group of one, in which no other member can become the
+    ///     leader
+    private static RaftProperties buildRaftProperties(RaftTiming timing, boolean isSoleFounder) {
         var properties = new RaftProperties();
-        var min = TimeDuration.valueOf(timing.electionTimeoutMsMin(), TimeUnit.MILLISECONDS);
-        var max = TimeDuration.valueOf(timing.electionTimeoutMsMax(), TimeUnit.MILLISECONDS);
-        RaftServerConfigKeys.Rpc.setTimeoutMin(properties, min);
-        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, isAlone ? TimeDuration.ONE_MILLISECOND : min);
+        var electionTimeoutMin = TimeDuration.valueOf(timing.electionTimeoutMsMin(), TimeUnit.MILLISECONDS);
+        var electionTimeoutMax = TimeDuration.valueOf(timing.electionTimeoutMsMax(), TimeUnit.MILLISECONDS);
+        RaftServerConfigKeys.Rpc.setTimeoutMin(properties, electionTimeoutMin);
+        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, electionTimeoutMax);
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+                properties, isSoleFounder ? TimeDuration.ONE_MILLISECOND : electionTimeoutMin);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-                properties, isAlone ? SOLE_MEMBER_ELECTION_TIMEOUT_MAX : max);
+                properties, isSoleFounder ? SOLE_MEMBER_ELECTION_TIMEOUT_MAX : electionTimeoutMax);
         // By default, a leader that has lost its majority is no candidate for 10 s, although it may have the only
         // complete log.
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, max);
-        RaftServerConfigKeys.Rpc.setRequestTimeout(properties, max);
+        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, electionTimeoutMax);
+        RaftServerConfigKeys.Rpc.setRequestTimeout(properties, electionTimeoutMax);
         // A group of one may accept two members at once.
         RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(properties, true);
         RaftServerConfigKeys.setStagingTimeout(properties, NEW_MEMBER_REPLY_TIMEOUT);
@@ -154,7 +156,7 @@ final class RaftInstance implements AutoCloseable {
         // By default, each concurrent request starts a thread. The thread only appends the entry to a queue.
         RaftServerConfigKeys.ThreadPool.setClientSize(properties, 1);
         // Entries stay on the heap if the followers answer but do not take them. The default is 64 MB.
-        long uncommittedBytesMax = Math.max(2 << 20, StateLimits.PROCESS_WIDE.heapBytes() / 8);
+        long uncommittedBytesMax = Math.max(2 << 20, StateLimits.PROCESS_WIDE.heapBudgetBytes() / 8);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(uncommittedBytesMax));
         // The state is a few kilobytes and changes a few times a day.
         // On the heap, a segment of small entries takes ten times its size.
@@ -191,7 +193,7 @@ final class RaftInstance implements AutoCloseable {
     /// Stops this member. This runs on another thread, because Ratis waits for the caller's thread while it closes, and
     /// only after the start is complete.
     private void leaveGroup() {
-        var _ = started.thenRunAsync(
+        var _ = serverStarted.thenRunAsync(
                 () -> {
                     try {
                         stopServer();
@@ -209,7 +211,7 @@ final class RaftInstance implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        service.close();
+        offeredPeerServices.close();
         client.close();
         stopServer();
     }

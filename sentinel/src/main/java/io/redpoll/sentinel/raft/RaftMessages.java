@@ -29,13 +29,13 @@ final class RaftMessages {
 
     /// How long a request may take while a majority of the members may be running. Less than the minute for which
     /// Ratis remembers a call id.
-    static final long REQUEST_MS_MAX = 30_000;
+    static final long REQUEST_TIMEOUT_MS_MAX = 30_000;
 
     /// The heap for a message without entries of the log. It may have two lists of members.
-    private static final int PARSED_BYTES_MAX = 128 << 10;
+    private static final int PARSED_HEAP_BYTES_MAX = 128 << 10;
 
     /// A message of this length cannot exceed that.
-    private static final int UNCHECKED_BYTES_MAX = 2 << 10;
+    private static final int SIZE_CHECK_THRESHOLD_BYTES = 2 << 10;
 
     /// Terms and indexes may exceed the time in milliseconds by this much. With a fixed limit, a forged term at
     /// the limit would prevent all further elections.
@@ -45,9 +45,9 @@ final class RaftMessages {
 
     /// The types of Ratis for our version of protobuf. Loaded only for the first large message.
     private static final class Types {
-        static final FileDescriptor RAFT_PROTO_FILE = load();
+        static final FileDescriptor RAFT_PROTO_FILE = loadRaftProtoFile();
 
-        private static FileDescriptor load() {
+        private static FileDescriptor loadRaftProtoFile() {
             try {
                 var file = FileDescriptorProto.parseFrom(
                         RaftProtos.getDescriptor().toProto().toByteArray());
@@ -58,19 +58,19 @@ final class RaftMessages {
         }
     }
 
-    static <M extends Message> M parse(M type, ByteBuffer bytes) throws IOException {
-        return parse(type, bytes, PARSED_BYTES_MAX);
+    static <M extends Message> M parse(M prototype, ByteBuffer bytes) throws IOException {
+        return parse(prototype, bytes, PARSED_HEAP_BYTES_MAX);
     }
 
     /// Drops unknown fields.
     @SuppressWarnings("unchecked") // a parser returns its own type
-    static <M extends Message> M parse(M type, ByteBuffer bytes, long parsedBytesMax) throws IOException {
-        if (bytes.remaining() > UNCHECKED_BYTES_MAX) {
+    static <M extends Message> M parse(M prototype, ByteBuffer bytes, long parsedBytesMax) throws IOException {
+        if (bytes.remaining() > SIZE_CHECK_THRESHOLD_BYTES) {
             var descriptor = Types.RAFT_PROTO_FILE.findMessageTypeByName(
-                    type.getDescriptorForType().getName());
+                    prototype.getDescriptorForType().getName());
             requireValid(StateLimits.estimateParsedBytes(descriptor, bytes.duplicate()) <= parsedBytesMax, "size");
         }
-        return (M) DiscardUnknownFieldsParser.wrap(type.getParserForType()).parseFrom(bytes);
+        return (M) DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(bytes);
     }
 
     /// Parses the reply to a client's request. Drops stack traces and causes, which Ratis would deserialize as
@@ -78,16 +78,17 @@ final class RaftMessages {
     static RaftClientReply parseClientReply(ByteBuffer bytes) throws IOException {
         var reply = parse(RaftClientReplyProto.getDefaultInstance(), bytes).toBuilder()
                 .clearCommitInfos();
-        checkId(reply.getRpcReply().getReplyId());
+        checkAndRegisterPeerId(reply.getRpcReply().getReplyId());
         switch (reply.getExceptionDetailsCase()) {
             case NOTLEADEREXCEPTION -> {
-                var follower = reply.getNotLeaderExceptionBuilder().clearPeersInConf();
-                if (follower.hasSuggestedLeader()) {
-                    checkMembers(List.of(follower.getSuggestedLeader()));
+                var notLeaderException = reply.getNotLeaderExceptionBuilder().clearPeersInConf();
+                if (notLeaderException.hasSuggestedLeader()) {
+                    checkMembers(List.of(notLeaderException.getSuggestedLeader()));
                 }
             }
             case LEADERNOTREADYEXCEPTION ->
-                checkId(reply.getLeaderNotReadyException().getServerId().getPeerId());
+                checkAndRegisterPeerId(
+                        reply.getLeaderNotReadyException().getServerId().getPeerId());
             case LEADERSTEPPINGDOWNEXCEPTION ->
                 reply.getLeaderSteppingDownExceptionBuilder().clearStackTrace().clearCause();
             default -> reply.clearExceptionDetails();
@@ -105,9 +106,9 @@ final class RaftMessages {
                         && header.getRepliedCallIdsCount() == 0
                         && header.getSpanContext().getSerializedSize() == 0,
                 "header");
-        requireValid(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= REQUEST_MS_MAX, "timeout");
+        requireValid(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= REQUEST_TIMEOUT_MS_MAX, "timeout");
         checkClientId(header.getRequestorId());
-        checkId(header.getReplyId());
+        checkAndRegisterPeerId(header.getReplyId());
     }
 
     static void checkClientId(ByteString uuid) throws IOException {
@@ -116,33 +117,34 @@ final class RaftMessages {
 
     static void checkServerHeader(RaftRpcRequestProto header, long term) throws IOException {
         checkTermOrIndex(term);
-        checkId(header.getRequestorId());
-        checkId(header.getReplyId());
+        checkAndRegisterPeerId(header.getRequestorId());
+        checkAndRegisterPeerId(header.getReplyId());
     }
 
     static void checkServerReply(RaftRpcReplyProto header, long term) throws IOException {
         checkTermOrIndex(term);
-        checkId(header.getReplyId());
+        checkAndRegisterPeerId(header.getReplyId());
     }
 
     /// Keeps a term or an index from overflowing.
-    static void checkTermOrIndex(long counter) throws IOException {
+    static void checkTermOrIndex(long termOrIndex) throws IOException {
         requireValid(
-                counter >= 0 && counter <= TERM_OR_INDEX_ABOVE_CLOCK_MAX + System.currentTimeMillis(), "term or index");
+                termOrIndex >= 0 && termOrIndex <= TERM_OR_INDEX_ABOVE_CLOCK_MAX + System.currentTimeMillis(),
+                "term or index");
     }
 
     /// Checks the members before and after a change.
-    static void checkMembers(List<RaftPeerProto> former, List<RaftPeerProto> next) throws IOException {
+    static void checkMembers(List<RaftPeerProto> currentMembers, List<RaftPeerProto> newMembers) throws IOException {
         var ids = new HashSet<ByteString>();
-        former.forEach(member -> ids.add(member.getId()));
-        next.forEach(member -> ids.add(member.getId()));
+        currentMembers.forEach(member -> ids.add(member.getId()));
+        newMembers.forEach(member -> ids.add(member.getId()));
         checkMemberCount(ids.size());
-        checkMembers(former);
-        checkMembers(next);
+        checkMembers(currentMembers);
+        checkMembers(newMembers);
     }
 
     static void checkMemberCount(int count) throws IOException {
-        int membersMax = StateLimits.PROCESS_WIDE.membersMax();
+        int membersMax = StateLimits.PROCESS_WIDE.raftMembersMax();
         if (count > membersMax) {
             throw new IOException("the heap of the sentinels is too small for more than " + membersMax + " members");
         }
@@ -160,7 +162,7 @@ final class RaftMessages {
                     && member.getDataStreamAddress().isEmpty();
             requireValid(isVoter && hasOneAddress && member.getPriority() == 0 && ids.add(member.getId()), "member");
             requireValid(isAddress(member.getAddress()), "address");
-            checkId(member.getId());
+            checkAndRegisterPeerId(member.getId());
         }
     }
 
@@ -168,14 +170,14 @@ final class RaftMessages {
         return text.matches(".*:[0-9]{1,5}") && Peer.isValidAddress(HostAndPort.parse(text));
     }
 
-    static void checkId(ByteString id) throws IOException {
+    static void checkAndRegisterPeerId(ByteString id) throws IOException {
         requireValid(id.isValidUtf8(), "id");
-        RaftIds.PROCESS_WIDE.admit(id.toStringUtf8());
+        RaftIds.PROCESS_WIDE.addWithinHeapLimit(id.toStringUtf8());
     }
 
-    static void requireValid(boolean isValid, String part) throws IOException {
+    static void requireValid(boolean isValid, String partName) throws IOException {
         if (!isValid) {
-            throw new IOException("the Raft message has an invalid " + part);
+            throw new IOException("the Raft message has an invalid " + partName);
         }
     }
 }

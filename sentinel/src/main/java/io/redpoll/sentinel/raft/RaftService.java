@@ -43,42 +43,42 @@ import org.apache.ratis.util.IOUtils;
 /// Passes the requests that a [RaftTransport] sends to this member's Ratis server.
 final class RaftService extends RaftGrpc.RaftImplBase {
     /// An election has a thread for each member that does not answer, even after the next election has begun.
-    private static final long ELECTION_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long ELECTION_INTERVAL_NS_MIN = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// A transfer of the leadership has a thread until the successor answers, even after its own timeout.
-    private static final long TRANSFER_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final long LEADER_TRANSFER_INTERVAL_NS_MIN = TimeUnit.MILLISECONDS.toNanos(25);
 
     private static final long STOP_CHECK_INTERVAL_MS = 250;
 
     private final RaftServer server;
     private final EntryAdmission entryAdmission;
     private final FollowerAdmission followerAdmission;
-    private final LogPositions positions;
+    private final LogPositions logPositions;
 
     /// Ratis keeps each list of members until it stops. Every new leader writes one.
-    private final EntryRate memberListRate =
-            new EntryRate(StateLimits.PROCESS_WIDE.heapBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
+    private final EntryRate memberListRateLimiter =
+            new EntryRate(StateLimits.PROCESS_WIDE.heapBudgetBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
 
     private final AtomicLong lastCandidacyTerm = new AtomicLong();
     private long nextElectionAllowedAtNs = System.nanoTime();
     private long nextTransferAllowedAtNs = nextElectionAllowedAtNs;
 
-    RaftService(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
+    RaftService(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> peerAddressUpdater) {
         this.server = server;
-        this.entryAdmission = new EntryAdmission(server, state, withPresentAddress);
-        this.positions = new LogPositions(server, StateLimits.PROCESS_WIDE.heapBytes());
+        this.entryAdmission = new EntryAdmission(server, state, peerAddressUpdater);
+        this.logPositions = new LogPositions(server, StateLimits.PROCESS_WIDE.heapBudgetBytes());
         this.followerAdmission =
-                new FollowerAdmission(server, state, memberListRate, positions, StateLimits.PROCESS_WIDE);
+                new FollowerAdmission(server, state, memberListRateLimiter, logPositions, StateLimits.PROCESS_WIDE);
     }
 
     /// When machines swap their addresses, a request for one member may reach another one. Ratis itself would answer
     /// it, and one vote would count twice.
-    boolean isRecipient(String id) {
-        return server.getId().toString().equals(id);
+    boolean isRecipient(String peerId) {
+        return server.getId().toString().equals(peerId);
     }
 
     /// The leader according to this member; empty if it knows none, or has left its group.
-    Optional<RaftPeerId> leader() {
+    Optional<RaftPeerId> leaderId() {
         try {
             var info = server.getDivision(RaftIds.GROUP_ID).getInfo();
             return info.isAlive() ? Optional.ofNullable(info.getLeaderId()) : Optional.empty();
@@ -94,7 +94,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 throw new IOException("another sentinel answers there");
             }
             replies.onNext(RaftReply.newBuilder()
-                    .setReply(handleRequest(request, RaftMessages.REQUEST_MS_MAX))
+                    .setReply(handleRequest(request, RaftMessages.REQUEST_TIMEOUT_MS_MAX))
                     .build());
             replies.onCompleted();
         } catch (IOException failed) {
@@ -119,21 +119,23 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private MessageLite dispatchRequest(RaftRequest request, long timeoutMs) throws IOException {
         return switch (request.getRequestCase()) {
             case REQUEST_VOTE -> {
-                var vote = parse(RequestVoteRequestProto.getDefaultInstance(), request.getRequestVote());
-                RaftMessages.checkServerHeader(vote.getServerRequest(), vote.getCandidateTerm());
-                positions.admit(vote.getCandidateLastEntry());
-                yield server.requestVote(vote);
+                var voteRequest = parse(RequestVoteRequestProto.getDefaultInstance(), request.getRequestVote());
+                RaftMessages.checkServerHeader(voteRequest.getServerRequest(), voteRequest.getCandidateTerm());
+                logPositions.admit(voteRequest.getCandidateLastEntry());
+                yield server.requestVote(voteRequest);
             }
             case APPEND_ENTRIES ->
                 followerAdmission.appendEntries(request.getAppendEntries().asReadOnlyByteBuffer());
             case INSTALL_SNAPSHOT ->
                 followerAdmission.installSnapshot(request.getInstallSnapshot().asReadOnlyByteBuffer());
             case START_ELECTION -> {
-                var start = parse(StartLeaderElectionRequestProto.getDefaultInstance(), request.getStartElection());
+                var electionRequest =
+                        parse(StartLeaderElectionRequestProto.getDefaultInstance(), request.getStartElection());
                 RaftMessages.checkServerHeader(
-                        start.getServerRequest(), start.getLeaderLastEntry().getTerm());
-                positions.admit(start.getLeaderLastEntry());
-                yield startElection(start);
+                        electionRequest.getServerRequest(),
+                        electionRequest.getLeaderLastEntry().getTerm());
+                logPositions.admit(electionRequest.getLeaderLastEntry());
+                yield startElection(electionRequest);
             }
             case SUBMIT -> ClientProtoUtils.toRaftClientReplyProto(submit(request.getSubmit(), timeoutMs));
             case SET_CONFIGURATION ->
@@ -154,7 +156,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         }
         var reply = server.startLeaderElection(request);
         if (reply.getServerReply().getSuccess()) {
-            nextElectionAllowedAtNs = System.nanoTime() + ELECTION_PAUSE_NS;
+            nextElectionAllowedAtNs = System.nanoTime() + ELECTION_INTERVAL_NS_MIN;
         }
         return reply;
     }
@@ -162,52 +164,53 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// Charges the list of members that this member writes if it wins an election.
     ///
     /// @throws IOException if it must not ask for votes
-    void admitCandidacy(long term) throws IOException {
+    void rateLimitCandidacy(long term) throws IOException {
         if (lastCandidacyTerm.get() == term) {
             return;
         }
-        if (!memberListRate.hasTokens()) {
+        if (!memberListRateLimiter.refillAndCheckTokens()) {
             throw new IOException("this sentinel has had too many elections");
         }
         if (lastCandidacyTerm.getAndSet(term) != term) {
             var members = server.getDivision(RaftIds.GROUP_ID).getRaftConf().getAllPeers();
-            memberListRate.charge(members.stream()
+            memberListRateLimiter.charge(members.stream()
                     .mapToInt(member -> member.getRaftPeerProto().getSerializedSize())
                     .sum());
         }
     }
 
     /// @throws IOException if Ratis must not get the reply: see [LogPositions]
-    void admitVote(RequestVoteReplyProto reply) throws IOException {
-        positions.admit(reply.getLastEntry());
+    void admitVoterLogPosition(RequestVoteReplyProto reply) throws IOException {
+        logPositions.admit(reply.getLastEntry());
     }
 
     private RaftClientReply submit(ByteString bytes, long timeoutMs) throws IOException {
-        var entry = parse(RaftClientRequestProto.getDefaultInstance(), bytes);
-        RaftMessages.checkClientHeader(entry.getRpcRequest());
-        RaftMessages.requireValid(entry.getWrite().getReplication() == ReplicationLevel.MAJORITY, "replication level");
-        var request = ClientProtoUtils.toRaftClientRequest(entry);
+        var requestProto = parse(RaftClientRequestProto.getDefaultInstance(), bytes);
+        RaftMessages.checkClientHeader(requestProto.getRpcRequest());
+        RaftMessages.requireValid(
+                requestProto.getWrite().getReplication() == ReplicationLevel.MAJORITY, "replication level");
+        var request = ClientProtoUtils.toRaftClientRequest(requestProto);
         return entryAdmission.submit(request, () -> awaitReply(server.submitClientRequestAsync(request), timeoutMs));
     }
 
     /// While another change is in progress, the caller is told to ask again.
     private RaftClientReply changeMembers(ByteString bytes, long timeoutMs) throws IOException {
-        var members = parse(SetConfigurationRequestProto.getDefaultInstance(), bytes);
-        RaftMessages.checkClientHeader(members.getRpcRequest());
+        var requestProto = parse(SetConfigurationRequestProto.getDefaultInstance(), bytes);
+        RaftMessages.checkClientHeader(requestProto.getRpcRequest());
         RaftMessages.requireValid(
-                members.getMode() == SetConfigurationRequestProto.Mode.COMPARE_AND_SET
-                        && members.getPeersCount() > 0
-                        && members.getListenersCount() + members.getCurrentListenersCount() == 0,
+                requestProto.getMode() == SetConfigurationRequestProto.Mode.COMPARE_AND_SET
+                        && requestProto.getPeersCount() > 0
+                        && requestProto.getListenersCount() + requestProto.getCurrentListenersCount() == 0,
                 "list of members");
-        RaftMessages.checkMembers(members.getCurrentPeersList(), members.getPeersList());
-        var request = ClientProtoUtils.toSetConfigurationRequest(members);
-        if (!memberListRate.hasTokens()) {
+        RaftMessages.checkMembers(requestProto.getCurrentPeersList(), requestProto.getPeersList());
+        var request = ClientProtoUtils.toSetConfigurationRequest(requestProto);
+        if (!memberListRateLimiter.refillAndCheckTokens()) {
             throw new IOException("the members have changed too often, try again later");
         }
         try {
             var reply = awaitReply(server.setConfigurationAsync(request), timeoutMs);
             if (reply.isSuccess()) {
-                memberListRate.charge(2 * bytes.size()); // a change takes two entries
+                memberListRateLimiter.charge(2 * bytes.size()); // a change takes two entries
             }
             return reply;
         } catch (ReconfigurationInProgressException busy) {
@@ -218,24 +221,24 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private RaftClientReply transferLeadership(ByteString bytes, long timeoutMs) throws IOException {
         var transfer = parse(TransferLeadershipRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkClientHeader(transfer.getRpcRequest());
-        RaftMessages.checkId(transfer.getNewLeader().getId());
-        admitLeadershipTransfer();
+        RaftMessages.checkAndRegisterPeerId(transfer.getNewLeader().getId());
+        rateLimitLeadershipTransfer();
         return awaitReply(
                 server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)), timeoutMs);
     }
 
-    private synchronized void admitLeadershipTransfer() throws IOException {
+    private synchronized void rateLimitLeadershipTransfer() throws IOException {
         if (System.nanoTime() - nextTransferAllowedAtNs < 0) {
             throw new IOException("it has just begun a transfer of the leadership");
         }
-        nextTransferAllowedAtNs = System.nanoTime() + TRANSFER_PAUSE_NS;
+        nextTransferAllowedAtNs = System.nanoTime() + LEADER_TRANSFER_INTERVAL_NS_MIN;
     }
 
     /// Also ends if this member stops, because Ratis may never answer a request that arrives at that moment.
     private RaftClientReply awaitReply(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
-        for (long leftMs = timeoutMs; leftMs > 0; leftMs -= STOP_CHECK_INTERVAL_MS) {
+        for (long remainingMs = timeoutMs; remainingMs > 0; remainingMs -= STOP_CHECK_INTERVAL_MS) {
             try {
-                return reply.get(Math.min(leftMs, STOP_CHECK_INTERVAL_MS), TimeUnit.MILLISECONDS);
+                return reply.get(Math.min(remainingMs, STOP_CHECK_INTERVAL_MS), TimeUnit.MILLISECONDS);
             } catch (ExecutionException failed) {
                 throw IOUtils.toIOException(failed);
             } catch (TimeoutException slow) {

@@ -55,27 +55,27 @@ final class RaftTransport implements RaftServerRpc {
     /// The pause after a follower was not reachable. Ratis alone would try to connect 20 times a second.
     private static final long UNREACHABLE_PAUSE_MS = 150;
 
-    static final int MOVED_ADDRESSES_MAX = 256;
+    static final int UPDATED_ADDRESSES_MAX = 256;
 
     /// The limit for replies without a cluster map.
     private static final int REPLY_BYTES_MAX = 64 << 10;
 
-    private static final int SNAPSHOT_BYTES_MAX = 2 * StateLimits.PROCESS_WIDE.stateBytesMax();
+    private static final int SNAPSHOT_BYTES_IN_FLIGHT_MAX = 2 * StateLimits.PROCESS_WIDE.stateBytesMax();
 
     /// One permit for each byte of the snapshots that are being sent.
-    private final Semaphore snapshotBytePermits = new Semaphore(SNAPSHOT_BYTES_MAX, true);
+    private final Semaphore snapshotBytePermits = new Semaphore(SNAPSHOT_BYTES_IN_FLIGHT_MAX, true);
 
-    private final Function<HostAndPort, Channel> channels;
+    private final Function<HostAndPort, Channel> channelProvider;
     private final int serverRpcTimeoutMs;
-    private final Map<String, HostAndPort> storedAddresses = new ConcurrentHashMap<>();
-    private final Map<String, HostAndPort> movedAddresses = new ConcurrentHashMap<>();
+    private final Map<String, HostAndPort> raftConfigAddressById = new ConcurrentHashMap<>();
+    private final Map<String, HostAndPort> updatedAddressById = new ConcurrentHashMap<>();
     private final Map<String, GrowingTimeout> followerTimeouts = new ConcurrentHashMap<>();
     private volatile @Nullable RaftService localService;
-    private volatile long askedForVoteAtNs = System.nanoTime();
+    private volatile long lastVoteRequestAtNs = System.nanoTime();
 
     /// @param serverRpcTimeoutMs the timeout for votes, and the usual one for log entries
-    RaftTransport(Function<HostAndPort, Channel> channels, int serverRpcTimeoutMs) {
-        this.channels = channels;
+    RaftTransport(Function<HostAndPort, Channel> channelProvider, int serverRpcTimeoutMs) {
+        this.channelProvider = channelProvider;
         this.serverRpcTimeoutMs = serverRpcTimeoutMs;
     }
 
@@ -85,20 +85,20 @@ final class RaftTransport implements RaftServerRpc {
     }
 
     /// The leader according to this member; empty if it knows none.
-    Optional<RaftPeerId> leader() {
+    Optional<RaftPeerId> leaderId() {
         var service = localService;
-        return service == null ? Optional.empty() : service.leader();
+        return service == null ? Optional.empty() : service.leaderId();
     }
 
     /// Records the present address of a member.
     void updateAddress(Peer peer) {
-        movedAddresses.put(peer.id(), peer.address());
+        updatedAddressById.put(peer.id(), peer.address());
     }
 
     /// Keeps only the addresses of the members if there are many, because a caller may announce any id.
-    void pruneMovedAddresses(Supplier<List<Peer>> members) {
-        if (movedAddresses.size() >= MOVED_ADDRESSES_MAX) {
-            movedAddresses
+    void pruneUpdatedAddresses(Supplier<List<Peer>> members) {
+        if (updatedAddressById.size() >= UPDATED_ADDRESSES_MAX) {
+            updatedAddressById
                     .keySet()
                     .retainAll(members.get().stream().map(Peer::id).toList());
         }
@@ -106,54 +106,55 @@ final class RaftTransport implements RaftServerRpc {
 
     /// The member with its present address.
     Peer withCurrentAddress(Peer peer) {
-        return new Peer(peer.id(), movedAddresses.getOrDefault(peer.id(), peer.address()));
+        return new Peer(peer.id(), updatedAddressById.getOrDefault(peer.id(), peer.address()));
     }
 
     @Override
     public void addRaftPeers(Collection<RaftPeer> peers) {
         peers.forEach(peer -> RaftIds.PROCESS_WIDE.addUnchecked(peer.getId().toString()));
-        peers.stream().map(Peer::of).forEach(peer -> storedAddresses.put(peer.id(), peer.address()));
+        peers.stream().map(Peer::of).forEach(peer -> raftConfigAddressById.put(peer.id(), peer.address()));
     }
 
     @Override
-    public RequestVoteReplyProto requestVote(RequestVoteRequestProto vote) throws IOException {
-        askedForVoteAtNs = System.nanoTime();
+    public RequestVoteReplyProto requestVote(RequestVoteRequestProto voteRequest) throws IOException {
+        lastVoteRequestAtNs = System.nanoTime();
         var service = localService;
-        if (service != null && !vote.getPreVote()) {
-            service.admitCandidacy(vote.getCandidateTerm());
+        if (service != null && !voteRequest.getPreVote()) {
+            service.rateLimitCandidacy(voteRequest.getCandidateTerm());
         }
-        var request = requestTo(vote.getServerRequest()).setRequestVote(serialize(vote));
+        var request = newRequestBuilder(voteRequest.getServerRequest()).setRequestVote(serialize(voteRequest));
         var reply = RaftMessages.parse(RequestVoteReplyProto.getDefaultInstance(), call(request, serverRpcTimeoutMs));
         RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
         if (service != null) {
-            service.admitVote(reply);
+            service.admitVoterLogPosition(reply);
         }
         return reply;
     }
 
     /// When this member last asked for a vote, or else when it started, by [System#nanoTime()].
-    long askedForVoteAtNs() {
-        return askedForVoteAtNs;
+    long lastVoteRequestAtNs() {
+        return lastVoteRequestAtNs;
     }
 
     @Override
-    public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto entries) throws IOException {
-        var request = requestTo(entries.getServerRequest()).setAppendEntries(serialize(entries));
+    public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto appendRequest) throws IOException {
+        var request = newRequestBuilder(appendRequest.getServerRequest()).setAppendEntries(serialize(appendRequest));
         var reply = RaftMessages.parse(AppendEntriesReplyProto.getDefaultInstance(), callFollower(request));
         RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
         return reply;
     }
 
     @Override
-    public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto part) throws IOException {
-        int permits = Math.min(part.getSerializedSize(), SNAPSHOT_BYTES_MAX);
+    public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto chunkRequest) throws IOException {
+        int permits = Math.min(chunkRequest.getSerializedSize(), SNAPSHOT_BYTES_IN_FLIGHT_MAX);
         try {
             snapshotBytePermits.acquire(permits);
         } catch (InterruptedException closing) {
             throw shutdownException();
         }
         try {
-            var request = requestTo(part.getServerRequest()).setInstallSnapshot(serialize(part));
+            var request =
+                    newRequestBuilder(chunkRequest.getServerRequest()).setInstallSnapshot(serialize(chunkRequest));
             var reply = RaftMessages.parse(InstallSnapshotReplyProto.getDefaultInstance(), callFollower(request));
             RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
             return reply;
@@ -164,10 +165,10 @@ final class RaftTransport implements RaftServerRpc {
 
     private ByteBuffer callFollower(RaftRequest.Builder request) throws IOException {
         var timeout = followerTimeouts.computeIfAbsent(request.getRecipient(), _ -> new GrowingTimeout());
-        long beganNs = System.nanoTime();
+        long startedAtNs = System.nanoTime();
         try {
             var reply = call(request, timeout.scaledTimeout(serverRpcTimeoutMs));
-            if (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(serverRpcTimeoutMs)) {
+            if (System.nanoTime() - startedAtNs < TimeUnit.MILLISECONDS.toNanos(serverRpcTimeoutMs)) {
                 timeout.reset();
             }
             return reply;
@@ -197,29 +198,33 @@ final class RaftTransport implements RaftServerRpc {
     }
 
     @Override
-    public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto start) throws IOException {
-        var request = requestTo(start.getServerRequest()).setStartElection(serialize(start));
+    public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto electionRequest)
+            throws IOException {
+        var request =
+                newRequestBuilder(electionRequest.getServerRequest()).setStartElection(serialize(electionRequest));
         return RaftMessages.parse(
                 StartLeaderElectionReplyProto.getDefaultInstance(), call(request, serverRpcTimeoutMs));
     }
 
     /// Sends a client's request to the member that it names.
     ///
-    /// @param mapBytesMax the size of the cluster map that the reply may contain; the caller has reserved its heap
-    RaftClientReply send(RaftClientRequest clientRequest, long timeoutMs, int mapBytesMax) throws IOException {
+    /// @param extraReplyBytesMax the size of the cluster map that the reply may contain; the caller has reserved
+    ///     its heap
+    RaftClientReply send(RaftClientRequest clientRequest, long timeoutMs, int extraReplyBytesMax) throws IOException {
         var request = RaftRequest.newBuilder()
                 .setRecipient(clientRequest.getServerId().toString());
         switch (clientRequest) {
-            case SetConfigurationRequest members ->
-                request.setSetConfiguration(serialize(ClientProtoUtils.toSetConfigurationRequestProto(members)));
+            case SetConfigurationRequest configurationRequest ->
+                request.setSetConfiguration(
+                        serialize(ClientProtoUtils.toSetConfigurationRequestProto(configurationRequest)));
             case TransferLeadershipRequest transfer ->
                 request.setTransferLeadership(serialize(ClientProtoUtils.toTransferLeadershipRequestProto(transfer)));
             default -> request.setSubmit(serialize(ClientProtoUtils.toRaftClientRequestProto(clientRequest)));
         }
-        return RaftMessages.parseClientReply(call(request, timeoutMs, mapBytesMax));
+        return RaftMessages.parseClientReply(call(request, timeoutMs, extraReplyBytesMax));
     }
 
-    private static RaftRequest.Builder requestTo(RaftRpcRequestProto header) {
+    private static RaftRequest.Builder newRequestBuilder(RaftRpcRequestProto header) {
         return RaftRequest.newBuilder().setRecipient(header.getReplyId().toStringUtf8());
     }
 
@@ -231,19 +236,19 @@ final class RaftTransport implements RaftServerRpc {
         return call(request, timeoutMs, 0);
     }
 
-    private ByteBuffer call(RaftRequest.Builder request, long timeoutMs, int mapBytesMax) throws IOException {
-        var id = request.getRecipient();
+    private ByteBuffer call(RaftRequest.Builder request, long timeoutMs, int extraReplyBytesMax) throws IOException {
+        var recipientId = request.getRecipient();
         var service = localService;
-        if (service != null && service.isRecipient(id)) {
+        if (service != null && service.isRecipient(recipientId)) {
             return service.handleRequest(request.build(), timeoutMs).asReadOnlyByteBuffer();
         }
-        var member = movedAddresses.getOrDefault(id, storedAddresses.get(id));
-        if (member == null) {
-            throw new IOException("the address of " + id + " is not known");
+        var recipientAddress = updatedAddressById.getOrDefault(recipientId, raftConfigAddressById.get(recipientId));
+        if (recipientAddress == null) {
+            throw new IOException("the address of " + recipientId + " is not known");
         }
         try {
-            return RaftGrpc.newBlockingStub(channels.apply(member))
-                    .withMaxInboundMessageSize(REPLY_BYTES_MAX + mapBytesMax)
+            return RaftGrpc.newBlockingStub(channelProvider.apply(recipientAddress))
+                    .withMaxInboundMessageSize(REPLY_BYTES_MAX + extraReplyBytesMax)
                     .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
                     .call(request.build())
                     .getReply()
@@ -256,7 +261,7 @@ final class RaftTransport implements RaftServerRpc {
                 throw new SetConfigurationException(
                         String.valueOf(failed.getStatus().getDescription()));
             }
-            throw new IOException(member + ": " + PeerErrors.describe(failed), failed);
+            throw new IOException(recipientAddress + ": " + PeerErrors.describe(failed), failed);
         }
     }
 

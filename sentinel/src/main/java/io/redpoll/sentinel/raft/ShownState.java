@@ -62,12 +62,12 @@ final class ShownState {
         }
     }
 
-    synchronized void freeze() {
+    synchronized void freezeVisibleState() {
         isFrozen = true;
     }
 
     /// Shows the state of the log again. To listeners, that looks like a snapshot from another sentinel.
-    synchronized void unfreeze() {
+    synchronized void unfreezeAndNotify() {
         if (isFrozen) {
             isFrozen = false;
             var before = visibleState;

@@ -29,9 +29,9 @@ final class SlowLogWatchdog implements PeriodicCheck {
 
     @Override
     public void check() throws IOException {
-        long before = laggingFlushIndex;
+        long previousFlushIndex = laggingFlushIndex;
         laggingFlushIndex = flushIndexIfBehind();
-        if (laggingFlushIndex != NOT_BEHIND_INDEX && laggingFlushIndex == before) {
+        if (laggingFlushIndex != NOT_BEHIND_INDEX && laggingFlushIndex == previousFlushIndex) {
             group.startElection(group.selfAddress())
                     .ifPresent(candidate -> LOG.log(
                             Level.WARNING, "The disk of the Raft log does not answer, electing {0}", candidate));
@@ -40,12 +40,14 @@ final class SlowLogWatchdog implements PeriodicCheck {
 
     private long flushIndexIfBehind() throws IOException {
         var division = group.division();
-        var followers = division.getInfo().getFollowerMatchIndices();
-        if (followers == null) {
+        var followerMatchIndexes = division.getInfo().getFollowerMatchIndices();
+        if (followerMatchIndexes == null) {
             return NOT_BEHIND_INDEX; // another member leads
         }
-        long flushed = division.getRaftLog().getFlushIndex();
-        long ahead = Arrays.stream(followers).filter(index -> index > flushed).count();
-        return 2 * ahead > followers.length + 1 ? flushed : NOT_BEHIND_INDEX;
+        long flushIndex = division.getRaftLog().getFlushIndex();
+        long followersAheadCount = Arrays.stream(followerMatchIndexes)
+                .filter(index -> index > flushIndex)
+                .count();
+        return 2 * followersAheadCount > followerMatchIndexes.length + 1 ? flushIndex : NOT_BEHIND_INDEX;
     }
 }

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 /// Only the sentinel that leads the group does so. It follows the masters' setting of `cluster-auto-rebalance`; if they
 /// differ, the most cautious one applies.
 public final class AutoRebalance implements AutoCloseable {
-    private static final long PERIOD_MS = 10_000;
+    private static final long CHECK_INTERVAL_MS = 10_000;
     private static final int REPLY_TIMEOUT_MS = 5_000;
 
     /// The speed of each migration in bytes per second, so low that clients do not notice it.
@@ -41,10 +41,10 @@ public final class AutoRebalance implements AutoCloseable {
     private final RpcChannels channels;
     private final Events events;
     private final MonotonicClock clock;
-    private final Thread thread;
-    private LoadHistory history = new LoadHistory();
+    private final Thread checkThread;
+    private LoadHistory loadHistory = new LoadHistory();
     private RebalancePolicy policy = new RebalancePolicy();
-    private volatile String advice = "";
+    private volatile String plannedMovesText = "";
 
     public AutoRebalance(ControlGroup group, Health health, RpcChannels channels, Events events, MonotonicClock clock) {
         this.group = group;
@@ -52,19 +52,19 @@ public final class AutoRebalance implements AutoCloseable {
         this.channels = channels;
         this.events = events;
         this.clock = clock;
-        this.thread = Thread.ofVirtual().name("rebalance").start(this::checkPeriodically);
+        this.checkThread = Thread.ofVirtual().name("rebalance").start(this::checkPeriodically);
     }
 
     /// A description of the slots that are moving or should move; empty if there are none, or if another sentinel
     /// leads.
-    public String advice() {
-        return advice;
+    public String plannedMovesText() {
+        return plannedMovesText;
     }
 
     private void checkPeriodically() {
         try {
             while (true) {
-                Thread.sleep(PERIOD_MS);
+                Thread.sleep(CHECK_INTERVAL_MS);
                 checkBalanceIfLeader();
             }
         } catch (InterruptedException closing) {
@@ -85,20 +85,20 @@ public final class AutoRebalance implements AutoCloseable {
     }
 
     private void resetHistory() {
-        history = new LoadHistory();
+        loadHistory = new LoadHistory();
         policy = new RebalancePolicy();
-        advice = "";
+        plannedMovesText = "";
     }
 
     private void checkBalance() {
-        var map = group.state().map();
-        if (map.getShardsCount() < 2 || isAnyNodeDown(map)) {
+        var clusterMap = group.state().map();
+        if (clusterMap.getShardsCount() < 2 || isAnyNodeDown(clusterMap)) {
             return;
         }
         var reports = new HashMap<String, LoadHistory.Report>();
         try {
-            for (var shard : map.getShardsList()) {
-                var reply = channels.slotBalanceStub(node(map, shard.getMaster()), REPLY_TIMEOUT_MS)
+            for (var shard : clusterMap.getShardsList()) {
+                var reply = channels.slotBalanceStub(nodeById(clusterMap, shard.getMaster()), REPLY_TIMEOUT_MS)
                         .loads(SlotLoadsRequest.getDefaultInstance());
                 reports.put(shard.getMaster(), LoadHistory.Report.of(shard, reply));
             }
@@ -108,22 +108,23 @@ public final class AutoRebalance implements AutoCloseable {
             }
             return;
         }
-        var replies =
-                reports.values().stream().map(LoadHistory.Report::ownLoads).toList();
+        var replies = reports.values().stream()
+                .map(LoadHistory.Report::ownedSlotLoads)
+                .toList();
         var mode = mostCautiousMode(replies);
         if (mode == RebalanceMode.OFF) {
             resetHistory();
             return;
         }
-        boolean isQuiet = map.getMovesCount() == 0
-                && map.getTransfersCount() == 0
+        boolean isFreeOfMigrations = clusterMap.getMovesCount() == 0
+                && clusterMap.getTransfersCount() == 0
                 && replies.stream().noneMatch(SlotLoadsReply::getMigrating);
-        var loads = history.addReports(reports, isQuiet);
-        if (isQuiet) {
-            var plan = policy.planMoves(map.getShardsList(), loads.computeSlotWeights(), clock.nowNs());
-            moveOrAdvise(
+        var loads = loadHistory.updateAndComputeLoads(reports, isFreeOfMigrations);
+        if (isFreeOfMigrations) {
+            var plan = policy.planMoves(clusterMap.getShardsList(), loads.computeSlotWeights(), clock.nowNs());
+            executeOrLogPlan(
                     mode,
-                    map,
+                    clusterMap,
                     RebalancePolicy.stepsThatFitInMemory(plan, loads.byteCounts(), freeBytesByMaster(reports)),
                     loads);
         }
@@ -131,17 +132,18 @@ public final class AutoRebalance implements AutoCloseable {
 
     private static Map<String, Long> freeBytesByMaster(Map<String, LoadHistory.Report> reports) {
         return reports.entrySet().stream()
-                .filter(entry -> entry.getValue().ownLoads().hasRoomBytes())
+                .filter(entry -> entry.getValue().ownedSlotLoads().hasRoomBytes())
                 .collect(Collectors.toMap(
-                        Map.Entry::getKey, entry -> entry.getValue().ownLoads().getRoomBytes()));
+                        Map.Entry::getKey,
+                        entry -> entry.getValue().ownedSlotLoads().getRoomBytes()));
     }
 
     private boolean isAnyNodeDown(ClusterMap map) {
-        var down = health.down();
-        return map.getNodesList().stream().anyMatch(node -> node.getFailing() || down.contains(node.getId()));
+        var downNodeIds = health.down();
+        return map.getNodesList().stream().anyMatch(node -> node.getFailing() || downNodeIds.contains(node.getId()));
     }
 
-    private static NodeEntry node(ClusterMap map, String id) {
+    private static NodeEntry nodeById(ClusterMap map, String id) {
         return map.getNodesList().stream()
                 .filter(node -> node.getId().equals(id))
                 .findFirst()
@@ -156,17 +158,17 @@ public final class AutoRebalance implements AutoCloseable {
         return mode;
     }
 
-    private void moveOrAdvise(RebalanceMode mode, ClusterMap map, SlotPlan plan, SlotLoads loads) {
-        var wanted = plan.steps().isEmpty() ? "" : describePlan(plan);
-        boolean hasChanged = !wanted.isEmpty() && advice.isEmpty();
-        advice = wanted;
-        if (wanted.isEmpty()) {
+    private void executeOrLogPlan(RebalanceMode mode, ClusterMap map, SlotPlan plan, SlotLoads loads) {
+        var planText = plan.steps().isEmpty() ? "" : describePlan(plan);
+        boolean isNewlyUnbalanced = !planText.isEmpty() && plannedMovesText.isEmpty();
+        plannedMovesText = planText;
+        if (planText.isEmpty()) {
             return;
         }
         if (mode == RebalanceMode.ON) {
             executeSteps(map, policy.startNextBatch(plan, loads.byteCounts(), clock.nowNs()));
-        } else if (hasChanged) {
-            events.logNotice("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
+        } else if (isNewlyUnbalanced) {
+            events.logNotice("The load of the shards differs. cluster-auto-rebalance on would move " + planText);
         }
     }
 
@@ -185,22 +187,22 @@ public final class AutoRebalance implements AutoCloseable {
         steps.forEach(step -> slots.set(step.slot()));
         var source = steps.getFirst().source();
         var target = steps.getFirst().target();
-        var refusal = migrateSlots(map, source, target, slots);
+        var refusalReason = requestSlotMigration(map, source, target, slots);
         events.logNotice("Rebalancing: "
-                + (refusal.isEmpty() ? "" : "cannot move ")
+                + (refusalReason.isEmpty() ? "" : "cannot move ")
                 + "slots " + SlotRanges.format(SlotRanges.fromBitSet(slots)) + " from " + source.getName() + " to "
                 + target.getName()
-                + (refusal.isEmpty() ? ". In total: " + advice : ": " + refusal));
+                + (refusalReason.isEmpty() ? ". In total: " + plannedMovesText : ": " + refusalReason));
     }
 
-    private String migrateSlots(ClusterMap map, ShardEntry source, ShardEntry target, BitSet slots) {
+    private String requestSlotMigration(ClusterMap map, ShardEntry source, ShardEntry target, BitSet slots) {
         var request = MoveSlotsRequest.newBuilder()
                 .addAllSlots(SlotRanges.fromBitSet(slots))
                 .setTargetId(target.getMaster())
                 .setRateMax(MIGRATION_BYTES_PER_SECOND_MAX)
                 .build();
         try {
-            return channels.slotBalanceStub(node(map, source.getMaster()), REPLY_TIMEOUT_MS)
+            return channels.slotBalanceStub(nodeById(map, source.getMaster()), REPLY_TIMEOUT_MS)
                     .move(request)
                     .getRefusal();
         } catch (StatusRuntimeException unanswered) {
@@ -210,6 +212,6 @@ public final class AutoRebalance implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        checkThread.interrupt();
     }
 }

@@ -20,67 +20,72 @@ final class LoadHistory {
     private final double[] cpuShareBySlot = new double[HashSlot.COUNT];
 
     /// The last report of each node, by node id.
-    private Map<String, Report> lastReports = Map.of();
+    private Map<String, Report> lastReportByMasterId = Map.of();
 
     private boolean wasFreeOfMigrations;
 
     /// The part of a master's reply that is about its own slots. Whole replies of 100 masters would take 40 MB.
     ///
-    /// @param ownLoads has one value for each of `slots`, or none
-    record Report(List<SlotRange> slots, SlotLoadsReply ownLoads) {
+    /// @param ownedSlotLoads has one value for each of `slots`, or none
+    record Report(List<SlotRange> slots, SlotLoadsReply ownedSlotLoads) {
         static final Report NONE = new Report(List.of(), SlotLoadsReply.getDefaultInstance());
 
         static Report of(ShardEntry shard, SlotLoadsReply reply) {
-            var own = SlotLoadsReply.newBuilder()
+            var ownedSlotLoads = SlotLoadsReply.newBuilder()
                     .setModeValue(reply.getModeValue())
                     .setMigrating(reply.getMigrating())
                     .setMeasuredUs(reply.getMeasuredUs());
             if (reply.hasRoomBytes()) {
-                own.setRoomBytes(reply.getRoomBytes());
+                ownedSlotLoads.setRoomBytes(reply.getRoomBytes());
             }
             SlotRanges.of(shard.getSlotsList()).stream().forEach(slot -> {
                 if (reply.getKeysCount() == HashSlot.COUNT && reply.getBytesCount() == HashSlot.COUNT) {
-                    own.addKeys(reply.getKeys(slot)).addBytes(reply.getBytes(slot));
+                    ownedSlotLoads.addKeys(reply.getKeys(slot)).addBytes(reply.getBytes(slot));
                 }
                 if (reply.getProcessorUsCount() == HashSlot.COUNT) {
-                    own.addProcessorUs(reply.getProcessorUs(slot));
+                    ownedSlotLoads.addProcessorUs(reply.getProcessorUs(slot));
                 }
             });
-            return new Report(shard.getSlotsList(), own.build());
+            return new Report(shard.getSlotsList(), ownedSlotLoads.build());
         }
     }
 
     /// Adds the reports of the masters of all shards.
     ///
     /// @param reports by node id
-    /// @param isQuiet false while slots are moving, because receiving keys uses processor time that is not caused
-    ///     by clients
-    SlotLoads addReports(Map<String, Report> reports, boolean isQuiet) {
+    /// @param isFreeOfMigrations false while slots are moving, because receiving keys uses processor time that is
+    ///     not caused by clients
+    SlotLoads updateAndComputeLoads(Map<String, Report> reports, boolean isFreeOfMigrations) {
         var loads = new SlotLoads();
         reports.forEach((master, report) -> {
-            var former = lastReports.getOrDefault(master, Report.NONE);
-            var now = report.ownLoads();
-            var before = former.ownLoads();
-            long tookUs = now.getMeasuredUs() - before.getMeasuredUs();
-            boolean isMeasured = isQuiet
+            var previousReport = lastReportByMasterId.getOrDefault(master, Report.NONE);
+            var currentLoads = report.ownedSlotLoads();
+            var previousLoads = previousReport.ownedSlotLoads();
+            long elapsedUs = currentLoads.getMeasuredUs() - previousLoads.getMeasuredUs();
+            boolean hasValidCpuSample = isFreeOfMigrations
                     && wasFreeOfMigrations
-                    && tookUs > 0
-                    && now.getProcessorUsCount() > 0
-                    && before.getProcessorUsCount() > 0
-                    && report.slots().equals(former.slots());
-            boolean isKnown = now.getKeysCount() > 0;
+                    && elapsedUs > 0
+                    && currentLoads.getProcessorUsCount() > 0
+                    && previousLoads.getProcessorUsCount() > 0
+                    && report.slots().equals(previousReport.slots());
+            boolean hasKeyCounts = currentLoads.getKeysCount() > 0;
             int[] slots = SlotRanges.of(report.slots()).stream().toArray();
             for (int i = 0; i < slots.length; i++) {
                 int slot = slots[i];
-                if (isMeasured) {
-                    double share = Math.max(0, now.getProcessorUs(i) - before.getProcessorUs(i)) / (double) tookUs;
-                    cpuShareBySlot[slot] += SMOOTHING_FACTOR * (share - cpuShareBySlot[slot]);
+                if (hasValidCpuSample) {
+                    double cpuShare = Math.max(0, currentLoads.getProcessorUs(i) - previousLoads.getProcessorUs(i))
+                            / (double) elapsedUs;
+                    cpuShareBySlot[slot] += SMOOTHING_FACTOR * (cpuShare - cpuShareBySlot[slot]);
                 }
-                loads.set(slot, isKnown ? now.getKeys(i) : 0, isKnown ? now.getBytes(i) : 0, cpuShareBySlot[slot]);
+                loads.set(
+                        slot,
+                        hasKeyCounts ? currentLoads.getKeys(i) : 0,
+                        hasKeyCounts ? currentLoads.getBytes(i) : 0,
+                        cpuShareBySlot[slot]);
             }
         });
-        lastReports = Map.copyOf(reports);
-        wasFreeOfMigrations = isQuiet;
+        lastReportByMasterId = Map.copyOf(reports);
+        wasFreeOfMigrations = isFreeOfMigrations;
         return loads;
     }
 }

@@ -22,13 +22,13 @@ import java.util.stream.Collectors;
 /// when further moves would change little. A slot that has moved is not moved again for an hour.
 final class RebalancePolicy {
     /// Moves begin if they would change the load of a shard by more than this fraction of the mean load.
-    private static final double START_GAIN_MIN = 0.10;
+    private static final double IMBALANCE_TO_START_MIN = 0.10;
 
     /// Moves end if further moves would change the load of a shard by less than this fraction.
-    private static final double CONTINUE_GAIN_MIN = 0.03;
+    private static final double IMBALANCE_TO_CONTINUE_MIN = 0.03;
 
     /// How many consecutive checks must find worthwhile moves before moves begin.
-    private static final int CHECKS_BEFORE_START = 6;
+    private static final int UNBALANCED_CHECKS_BEFORE_START = 6;
 
     /// Slots are moved in steps of a few seconds, so that the load can be checked again in between, and a
     /// failure does not last long.
@@ -52,33 +52,34 @@ final class RebalancePolicy {
 
     /// All moves that are worthwhile. Called periodically.
     ///
-    /// @param weights weight of each slot
-    SlotPlan planMoves(List<ShardEntry> shards, long[] weights, long nowNs) {
+    /// @param weightBySlot weight of each slot
+    SlotPlan planMoves(List<ShardEntry> shards, long[] weightBySlot, long nowNs) {
         movedAtNsBySlot.values().removeIf(atNs -> nowNs - atNs > SLOT_COOLDOWN_NS);
-        var coolingDown = new BitSet();
-        movedAtNsBySlot.keySet().forEach(coolingDown::set);
+        var recentlyMovedSlots = new BitSet();
+        movedAtNsBySlot.keySet().forEach(recentlyMovedSlots::set);
         shardsThatHadSlots.retainAll(shards.stream().map(ShardEntry::getId).collect(Collectors.toSet()));
-        var candidates = shards.stream().filter(this::mayHaveSlots).toList();
+        var eligibleShards =
+                shards.stream().filter(this::trackAndCheckEligibility).toList();
         emptyShardIds = shards.stream()
                 .filter(shard -> shard.getSlotsCount() == 0)
                 .map(ShardEntry::getId)
                 .collect(Collectors.toSet());
-        var plan = SlotPlan.rebalance(candidates, weights, coolingDown);
-        double gain = relativeGain(plan, candidates, weights);
-        if (gain < (isRebalancing ? CONTINUE_GAIN_MIN : START_GAIN_MIN)) {
+        var plan = SlotPlan.rebalance(eligibleShards, weightBySlot, recentlyMovedSlots);
+        double imbalance = imbalanceCorrectedBy(plan, eligibleShards, weightBySlot);
+        if (imbalance < (isRebalancing ? IMBALANCE_TO_CONTINUE_MIN : IMBALANCE_TO_START_MIN)) {
             reset();
             return new SlotPlan(List.of());
         }
         unbalancedCheckCount++;
-        boolean hasNewShard = candidates.stream().anyMatch(shard -> shard.getSlotsCount() == 0);
-        return isRebalancing || hasNewShard || unbalancedCheckCount >= CHECKS_BEFORE_START
+        boolean hasNewShard = eligibleShards.stream().anyMatch(shard -> shard.getSlotsCount() == 0);
+        return isRebalancing || hasNewShard || unbalancedCheckCount >= UNBALANCED_CHECKS_BEFORE_START
                 ? plan
                 : new SlotPlan(List.of());
     }
 
     /// Whether a shard has slots or may get some. A shard that has lost all its slots gets none, because it will be
     /// removed. A new shard gets none at the first check.
-    private boolean mayHaveSlots(ShardEntry shard) {
+    private boolean trackAndCheckEligibility(ShardEntry shard) {
         if (shard.getSlotsCount() > 0) {
             shardsThatHadSlots.add(shard.getId());
             return true;
@@ -87,33 +88,38 @@ final class RebalancePolicy {
     }
 
     /// The largest change of a shard's load, as a fraction of the mean load.
-    private static double relativeGain(SlotPlan plan, List<ShardEntry> shards, long[] weights) {
-        double all = 0;
+    private static double imbalanceCorrectedBy(SlotPlan plan, List<ShardEntry> shards, long[] weightBySlot) {
+        double totalWeight = 0;
         for (var shard : shards) {
-            all += SlotRanges.of(shard.getSlotsList()).stream()
-                    .mapToLong(slot -> weights[slot])
+            totalWeight += SlotRanges.of(shard.getSlotsList()).stream()
+                    .mapToLong(slot -> weightBySlot[slot])
                     .sum();
         }
-        var changes = new HashMap<String, Long>();
+        var weightChangeByShardId = new HashMap<String, Long>();
         for (var step : plan.steps()) {
-            changes.merge(step.source().getId(), -weights[step.slot()], Long::sum);
-            changes.merge(step.target().getId(), weights[step.slot()], Long::sum);
+            weightChangeByShardId.merge(step.source().getId(), -weightBySlot[step.slot()], Long::sum);
+            weightChangeByShardId.merge(step.target().getId(), weightBySlot[step.slot()], Long::sum);
         }
-        long largest = changes.values().stream().mapToLong(Math::abs).max().orElse(0);
-        return all == 0 ? 0 : largest / all * shards.size();
+        long largestWeightChange = weightChangeByShardId.values().stream()
+                .mapToLong(Math::abs)
+                .max()
+                .orElse(0);
+        return totalWeight == 0 ? 0 : largestWeightChange / totalWeight * shards.size();
     }
 
     /// The steps of a plan for which their targets have memory.
     ///
-    /// @param bytes size of each slot
-    /// @param roomBytes how much each master can receive, by node id; no entry if there is no limit
-    static SlotPlan stepsThatFitInMemory(SlotPlan plan, long[] bytes, Map<String, Long> roomBytes) {
-        var leftBytes = new HashMap<>(roomBytes);
+    /// @param bytesBySlot size of each slot
+    /// @param freeBytesByMaster how much each master can receive, by node id; no entry if there is no limit
+    static SlotPlan stepsThatFitInMemory(SlotPlan plan, long[] bytesBySlot, Map<String, Long> freeBytesByMaster) {
+        var remainingBytesByMaster = new HashMap<>(freeBytesByMaster);
         var steps = new ArrayList<Step>();
         for (var step : plan.steps()) {
-            long left = leftBytes.getOrDefault(step.target().getMaster(), Long.MAX_VALUE) - bytes[step.slot()];
-            if (left > 0) {
-                leftBytes.put(step.target().getMaster(), left);
+            long freeBytesAfterMove =
+                    remainingBytesByMaster.getOrDefault(step.target().getMaster(), Long.MAX_VALUE)
+                            - bytesBySlot[step.slot()];
+            if (freeBytesAfterMove > 0) {
+                remainingBytesByMaster.put(step.target().getMaster(), freeBytesAfterMove);
                 steps.add(step);
             }
         }
@@ -122,18 +128,18 @@ final class RebalancePolicy {
 
     /// Begins to move the first slots of a plan, from one shard to another.
     ///
-    /// @param bytes size of each slot
-    List<Step> startNextBatch(SlotPlan plan, long[] bytes, long nowNs) {
+    /// @param bytesBySlot size of each slot
+    List<Step> startNextBatch(SlotPlan plan, long[] bytesBySlot, long nowNs) {
         isRebalancing = true;
-        var first = plan.steps().getFirst();
+        var firstStep = plan.steps().getFirst();
         var steps = new ArrayList<Step>();
         long bytesLeft = BATCH_BYTES_MAX;
         for (var step : plan.steps()) {
-            boolean isSame =
-                    step.source().equals(first.source()) && step.target().equals(first.target());
-            if (isSame && bytesLeft > 0 && steps.size() < BATCH_SLOTS_MAX) {
+            boolean hasSameSourceAndTarget =
+                    step.source().equals(firstStep.source()) && step.target().equals(firstStep.target());
+            if (hasSameSourceAndTarget && bytesLeft > 0 && steps.size() < BATCH_SLOTS_MAX) {
                 steps.add(step);
-                bytesLeft -= bytes[step.slot()];
+                bytesLeft -= bytesBySlot[step.slot()];
                 movedAtNsBySlot.put(step.slot(), nowNs);
             }
         }

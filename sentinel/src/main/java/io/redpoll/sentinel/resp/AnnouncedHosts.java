@@ -44,7 +44,7 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     }
 
     /// Replaces the hosts in the message of an event.
-    String replaceHostsIn(String message) {
+    String withClientFacingHosts(String message) {
         return HOST_PATTERN.matcher(message).replaceAll(host -> Matcher.quoteReplacement(hostForClients(host.group())));
     }
 
@@ -61,17 +61,17 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     /// Starts and stops resolving names, after the state or the settings have changed. The threads stay while
     /// the setting is off, because clients could switch it faster than they end.
     synchronized void updateResolvers() {
-        var names = isClosed || (resolverThreadByName.isEmpty() && !settings.announcesIpAddresses())
+        var namesToResolve = isClosed || (resolverThreadByName.isEmpty() && !settings.announcesIpAddresses())
                 ? Set.<String>of()
                 : hostNames();
         for (var name : Set.copyOf(resolverThreadByName.keySet())) {
-            var resolver = names.contains(name) ? null : resolverThreadByName.remove(name);
+            var resolver = namesToResolve.contains(name) ? null : resolverThreadByName.remove(name);
             if (resolver != null) {
                 resolver.interrupt();
             }
         }
-        ipAddressByHostName.keySet().retainAll(names);
-        names.forEach(name -> resolverThreadByName.computeIfAbsent(
+        ipAddressByHostName.keySet().retainAll(namesToResolve);
+        namesToResolve.forEach(name -> resolverThreadByName.computeIfAbsent(
                 name, added -> Thread.ofVirtual().name("resolve " + name).start(() -> resolvePeriodically(name))));
     }
 
@@ -87,7 +87,7 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
         try {
             while (true) {
                 if (settings.announcesIpAddresses()) {
-                    lookUp(name);
+                    resolveAndCache(name);
                 }
                 Thread.sleep(REFRESH_INTERVAL);
             }
@@ -96,7 +96,7 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
         }
     }
 
-    private void lookUp(String name) {
+    private void resolveAndCache(String name) {
         try {
             ipAddressByHostName.put(
                     name,

@@ -21,17 +21,17 @@ final class ChangedUsers {
         this.lastRulesByUser = rulesByUser();
     }
 
-    synchronized void recordChanges() {
-        var now = rulesByUser();
-        var names = new HashSet<>(lastRulesByUser.keySet());
-        names.addAll(now.keySet());
-        for (var name : names) {
-            var rules = now.getOrDefault(name, List.of());
+    synchronized void copyChangesToConfigRewrite() {
+        var currentRulesByUser = rulesByUser();
+        var userNames = new HashSet<>(lastRulesByUser.keySet());
+        userNames.addAll(currentRulesByUser.keySet());
+        for (var name : userNames) {
+            var rules = currentRulesByUser.getOrDefault(name, List.of());
             if (!rules.equals(lastRulesByUser.get(name))) {
                 configRewrite.setLine(List.of("user", name), rules);
             }
         }
-        lastRulesByUser = now;
+        lastRulesByUser = currentRulesByUser;
     }
 
     private Map<String, List<String>> rulesByUser() {

@@ -35,22 +35,22 @@ final class DeferredWork {
     /// Makes the session wait until the work is done; its further requests are queued. The work must not use the call.
     ///
     /// @throws CommandException if there is too much [BackgroundWork]
-    static void runAndReply(Call call, Work work) {
-        var task = BackgroundWork.chargeHeapOrRefuse(
+    static void runInBackgroundAndReply(Call call, Work work) {
+        var memoryReservation = BackgroundWork.chargeHeapOrRefuse(
                 REQUEST_OVERHEAD_BYTES + (long) ARGUMENT_OVERHEAD_BYTES * call.count() + 2 * call.argumentBytesFrom(0));
         var session = call.session();
         session.beginWait(() -> {});
         Thread.ofVirtual().name("for client " + session.id()).start(() -> {
-            Consumer<RespWriter> reply;
+            Consumer<RespWriter> replyAction;
             try {
-                reply = runCatchingErrors(work);
+                replyAction = runCatchingErrors(work);
             } catch (Error fatal) {
-                task.release();
+                memoryReservation.release();
                 throw fatal;
             }
-            task.releaseAndReplyOnClientLoop(session.connection(), () -> {
+            memoryReservation.releaseAndReplyOnClientLoop(session.connection(), () -> {
                 if (!session.isClosing()) {
-                    session.replyAndWake(reply);
+                    session.replyAndWake(replyAction);
                 }
             });
         });

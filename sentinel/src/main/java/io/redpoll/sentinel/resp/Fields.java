@@ -6,10 +6,10 @@ import java.util.Map;
 
 /// A map of names and values in the order that clients expect; every value is sent as a string.
 final class Fields {
-    private final Map<String, String> values = new LinkedHashMap<>();
+    private final Map<String, String> valueByName = new LinkedHashMap<>();
 
     Fields with(String name, String value) {
-        values.put(name, value);
+        valueByName.put(name, value);
         return this;
     }
 
@@ -18,16 +18,16 @@ final class Fields {
     }
 
     /// Replaces the hosts in the description of a node or sentinel with what clients get.
-    Fields withAnnouncedHosts(AnnouncedHosts hosts) {
-        values.computeIfPresent("name", (field, name) -> hosts.replaceHostsIn(name));
-        values.computeIfPresent("ip", (field, host) -> hosts.hostForClients(host));
-        values.computeIfPresent("master-host", (field, host) -> hosts.hostForClients(host));
+    Fields withClientFacingHosts(AnnouncedHosts hosts) {
+        valueByName.computeIfPresent("name", (field, name) -> hosts.withClientFacingHosts(name));
+        valueByName.computeIfPresent("ip", (field, host) -> hosts.hostForClients(host));
+        valueByName.computeIfPresent("master-host", (field, host) -> hosts.hostForClients(host));
         return this;
     }
 
     void writeTo(RespWriter reply) {
-        reply.map(values.size());
-        values.forEach((name, value) -> {
+        reply.map(valueByName.size());
+        valueByName.forEach((name, value) -> {
             reply.bulk(name);
             reply.bulk(value);
         });

@@ -18,10 +18,10 @@ import java.util.Optional;
 /// The fields are Redis's, in its order (sentinel.c, addReplySentinelRedisInstance). Fields about Redis's command link
 /// come from our heartbeat, which never has pending commands.
 final class InstanceDescriptions {
-    private final ControlPlane plane;
+    private final ControlPlane controlPlane;
 
-    InstanceDescriptions(ControlPlane plane) {
-        this.plane = plane;
+    InstanceDescriptions(ControlPlane controlPlane) {
+        this.controlPlane = controlPlane;
     }
 
     Fields describeMaster(Shard shard) {
@@ -33,11 +33,11 @@ final class InstanceDescriptions {
                 .with("quorum", shard.directives().quorum())
                 .with("failover-timeout", shard.directives().failoverTimeoutMs())
                 .with("parallel-syncs", shard.directives().parallelSyncs())
-                .with("crash-detection", shard.directives().detectsCrashes() ? "yes" : "no");
+                .with("crash-detection", shard.directives().isCrashDetectionEnabled() ? "yes" : "no");
     }
 
     private int otherSentinelCount() {
-        return Math.max(0, plane.group().state().sentinels().size() - 1);
+        return Math.max(0, controlPlane.controlGroup().state().sentinels().size() - 1);
     }
 
     /// The replicas that clients may know of: without those that have `replica-announced no`.
@@ -64,40 +64,41 @@ final class InstanceDescriptions {
     /// Writes the age of a node's last heartbeat, and the status from that heartbeat in the format of INFO.
     void writeCachedInfo(Shard shard, NodeEntry node, RespWriter reply) {
         var status = lastStatus(node);
-        var lines = new StringBuilder("# Replication\r\n");
+        var infoText = new StringBuilder("# Replication\r\n");
         if (status.getRole() == Role.MASTER) {
-            lines.append("role:master\r\nmaster_repl_offset:")
+            infoText.append("role:master\r\nmaster_repl_offset:")
                     .append(status.getPosition().getOffset());
         } else {
-            lines.append("role:slave\r\nmaster_host:").append(shard.master().getHost());
-            lines.append("\r\nmaster_port:").append(shard.master().getPort());
-            lines.append("\r\nmaster_link_status:").append(status.getLinkUp() ? "up" : "down");
-            lines.append("\r\nslave_repl_offset:").append(status.getPosition().getOffset());
-            lines.append("\r\nslave_priority:").append(ReplicaPriority.of(status));
+            infoText.append("role:slave\r\nmaster_host:").append(shard.master().getHost());
+            infoText.append("\r\nmaster_port:").append(shard.master().getPort());
+            infoText.append("\r\nmaster_link_status:").append(status.getLinkUp() ? "up" : "down");
+            infoText.append("\r\nslave_repl_offset:")
+                    .append(status.getPosition().getOffset());
+            infoText.append("\r\nslave_priority:").append(ReplicaPriority.of(status));
         }
         reply.array(2);
-        reply.integer(plane.health().silenceOf(node).silentMs());
-        reply.bulk(lines.append("\r\n").toString());
+        reply.integer(controlPlane.healthMonitor().silenceOf(node).silentMs());
+        reply.bulk(infoText.append("\r\n").toString());
     }
 
     private StatusReply lastStatus(NodeEntry node) {
-        var observation = plane.health().lastObservation(node);
+        var observation = controlPlane.healthMonitor().lastObservation(node);
         return observation == null ? StatusReply.getDefaultInstance() : observation.status();
     }
 
     private Fields describeNode(Shard shard, NodeEntry node, String name, String role) {
-        var silence = plane.health().silenceOf(node);
-        var verdict = plane.health().verdictFor(node, shard);
+        var silence = controlPlane.healthMonitor().silenceOf(node);
+        var healthVerdict = controlPlane.healthMonitor().verdictFor(node, shard);
         var flags = new StringBuilder();
-        if (verdict.isSubjectivelyDown()) {
+        if (healthVerdict.isSubjectivelyDown()) {
             flags.append("s_down,");
         }
         boolean isMaster = role.equals("master");
-        if (verdict.isObjectivelyDown() && isMaster) {
+        if (healthVerdict.isObjectivelyDown() && isMaster) {
             flags.append("o_down,");
         }
         flags.append(role);
-        if (verdict.isSubjectivelyDown()) {
+        if (healthVerdict.isSubjectivelyDown()) {
             flags.append(",disconnected");
         }
         var fields = new Fields()
@@ -106,11 +107,11 @@ final class InstanceDescriptions {
                 .with("port", node.getPort())
                 .with("runid", node.getId())
                 .with("flags", flags.toString());
-        addLinkFields(fields, silence.silentMs(), verdict.isSubjectivelyDown() ? silence.silentMs() : 0);
-        if (verdict.isSubjectivelyDown()) {
+        addLinkFields(fields, silence.silentMs(), healthVerdict.isSubjectivelyDown() ? silence.silentMs() : 0);
+        if (healthVerdict.isSubjectivelyDown()) {
             fields.with("s-down-time", silence.downMs());
         }
-        if (verdict.isObjectivelyDown() && isMaster) {
+        if (healthVerdict.isObjectivelyDown() && isMaster) {
             fields.with("o-down-time", silence.downMs());
         }
         return fields.with("down-after-milliseconds", shard.directives().downAfterMs())
@@ -119,25 +120,25 @@ final class InstanceDescriptions {
                 .with("role-reported-time", silence.silentMs());
     }
 
-    private static void addLinkFields(Fields fields, long lastReplyMs, long unansweredMs) {
+    private static void addLinkFields(Fields fields, long sinceLastReplyMs, long unansweredPingAgeMs) {
         fields.with("link-pending-commands", 0)
                 .with("link-refcount", 1)
-                .with("last-ping-sent", unansweredMs)
-                .with("last-ok-ping-reply", lastReplyMs)
-                .with("last-ping-reply", lastReplyMs);
+                .with("last-ping-sent", unansweredPingAgeMs)
+                .with("last-ok-ping-reply", sinceLastReplyMs)
+                .with("last-ping-reply", sinceLastReplyMs);
     }
 
     Fields describeSentinel(Shard shard, SentinelEntry sentinel) {
-        long silentMs = plane.health().sentinelSilenceMs(sentinel.getId());
-        boolean down = isSentinelDown(shard, silentMs);
+        long silentMs = controlPlane.healthMonitor().sentinelSilenceMs(sentinel.getId());
+        boolean isDown = isSentinelDown(shard, silentMs);
         var fields = new Fields()
                 .with("name", sentinel.getId())
                 .with("ip", sentinel.getHost())
                 .with("port", sentinel.getPort())
                 .with("runid", sentinel.getId())
-                .with("flags", down ? "s_down,sentinel,disconnected" : "sentinel");
-        addLinkFields(fields, silentMs, down ? silentMs : 0);
-        if (down) {
+                .with("flags", isDown ? "s_down,sentinel,disconnected" : "sentinel");
+        addLinkFields(fields, silentMs, isDown ? silentMs : 0);
+        if (isDown) {
             fields.with("s-down-time", silentMs);
         }
         return fields.with("down-after-milliseconds", shard.directives().downAfterMs())
@@ -154,38 +155,42 @@ final class InstanceDescriptions {
     /// Does not block, and so ignores replicas that refuse this sentinel.
     Quorum checkQuorum(Shard shard) {
         return checkQuorum(
-                shard, Optional.of(plane.health().refusalReason(shard.master())).filter(text -> !text.isEmpty()));
+                shard,
+                Optional.of(controlPlane.healthMonitor().refusalReason(shard.master()))
+                        .filter(text -> !text.isEmpty()));
     }
 
-    /// @param refusal why the nodes would not take part in a failover
-    Quorum checkQuorum(Shard shard, Optional<String> refusal) {
-        int usable = usableSentinelCount(shard);
+    /// @param failoverRefusal why the nodes would not take part in a failover
+    Quorum checkQuorum(Shard shard, Optional<String> failoverRefusal) {
+        int usableCount = usableSentinelCount(shard);
         var problems = new ArrayList<String>();
-        if (usable < shard.directives().quorum()) {
+        if (usableCount < shard.directives().quorum()) {
             problems.add("Not enough available Sentinels to reach the specified quorum for this master");
         }
-        if (usable < plane.group().memberAddresses().size() / 2 + 1
-                || plane.group().leaderAddress().isEmpty()
-                || plane.discovery().hasEqualOrLargerRivalGroup()) {
+        if (usableCount < controlPlane.controlGroup().memberAddresses().size() / 2 + 1
+                || controlPlane.controlGroup().leaderAddress().isEmpty()
+                || controlPlane.groupDiscovery().hasEqualOrLargerRivalGroup()) {
             problems.add("Not enough available Sentinels to reach the majority and authorize a failover");
         }
-        var otherSentinel = plane.discovery().lastWarning();
-        if (!problems.isEmpty() && !otherSentinel.isEmpty()) {
-            problems.add(otherSentinel);
+        var discoveryWarning = controlPlane.groupDiscovery().lastWarning();
+        if (!problems.isEmpty() && !discoveryWarning.isEmpty()) {
+            problems.add(discoveryWarning);
         }
-        refusal.ifPresent(problems::add);
-        var count = usable + " usable Sentinels. ";
+        failoverRefusal.ifPresent(problems::add);
+        var usableCountText = usableCount + " usable Sentinels. ";
         return problems.isEmpty()
-                ? new Quorum(true, "OK " + count + "Quorum and failover authorization can be reached")
+                ? new Quorum(true, "OK " + usableCountText + "Quorum and failover authorization can be reached")
                 : new Quorum(
-                        false, "NOQUORUM " + count + String.join(". ", problems).replaceAll("[\\r\\n]", " "));
+                        false,
+                        "NOQUORUM " + usableCountText
+                                + String.join(". ", problems).replaceAll("[\\r\\n]", " "));
     }
 
     /// Number of sentinels that answer, including this one.
     int usableSentinelCount(Shard shard) {
-        return (int) plane.group().state().sentinels().stream()
-                .filter(sentinel -> sentinel.getId().equals(plane.sentinelId())
-                        || !isSentinelDown(shard, plane.health().sentinelSilenceMs(sentinel.getId())))
+        return (int) controlPlane.controlGroup().state().sentinels().stream()
+                .filter(sentinel -> sentinel.getId().equals(controlPlane.sentinelId())
+                        || !isSentinelDown(shard, controlPlane.healthMonitor().sentinelSilenceMs(sentinel.getId())))
                 .count();
     }
 

@@ -29,15 +29,15 @@ final class LocalCommands implements Family {
 
     private final SentinelConfig configuration;
     private final LocalSettings settings;
-    private final ScriptQueue scripts;
-    private final AnnouncedHosts hosts;
+    private final ScriptQueue scriptQueue;
+    private final AnnouncedHosts announcedHosts;
     private final Events events;
 
-    LocalCommands(SentinelConfig configuration, ScriptQueue scripts, AnnouncedHosts hosts, Events events) {
+    LocalCommands(SentinelConfig configuration, ScriptQueue scriptQueue, AnnouncedHosts announcedHosts, Events events) {
         this.configuration = configuration;
         this.settings = configuration.localSettings();
-        this.scripts = scripts;
-        this.hosts = hosts;
+        this.scriptQueue = scriptQueue;
+        this.announcedHosts = announcedHosts;
         this.events = events;
     }
 
@@ -65,39 +65,39 @@ final class LocalCommands implements Family {
     }
 
     private void configGet(Call call) {
-        var parameters = settings.parameters();
-        var found = new Fields();
+        var parameters = settings.configValuesByName();
+        var matchingParameters = new Fields();
         for (int i = 3; i < call.count(); i++) {
             for (var parameter : parameters.entrySet()) {
                 if (Glob.matches(call.at(i), call.scratch(parameter.getKey()), true)) {
-                    found.with(parameter.getKey(), parameter.getValue());
+                    matchingParameters.with(parameter.getKey(), parameter.getValue());
                 }
             }
         }
-        found.writeTo(call.reply());
+        matchingParameters.writeTo(call.reply());
     }
 
     private void configSet(Call call) {
         call.markSecretFrom(4);
         var changes = parseChanges(call);
-        DeferredWork.runAndReply(call, () -> {
+        DeferredWork.runInBackgroundAndReply(call, () -> {
             applyChanges(changes);
             return RespWriter::ok;
         });
     }
 
     private void applyChanges(Map<String, String> changes) {
-        var before = settings.parameters();
+        var previousParameters = settings.configValuesByName();
         try {
             settings.set(changes);
         } catch (ConfigException invalid) {
             throw CommandException.error(invalid.reason());
         }
-        hosts.updateResolvers();
+        announcedHosts.updateResolvers();
         changes.forEach((name, value) -> {
             if (name.matches("announce-(ip|port)")
-                    && !value.equals(before.get(name))
-                    && !configuration.peers().isEmpty()) {
+                    && !value.equals(previousParameters.get(name))
+                    && !configuration.configuredPeers().isEmpty()) {
                 events.logNotice("The new " + name + " takes effect when this sentinel is restarted");
             }
         });
@@ -110,11 +110,11 @@ final class LocalCommands implements Family {
     }
 
     private Map<String, String> parseChanges(Call call) {
-        var known = settings.parameters();
+        var knownParameters = settings.configValuesByName();
         var changes = new LinkedHashMap<String, String>();
         for (int i = 3; i < call.count(); i += 2) {
             var name = Ascii.toLowerCase(call.at(i).toString());
-            if (!known.containsKey(name)) {
+            if (!knownParameters.containsKey(name)) {
                 throw CommandException.error("Invalid argument '" + call.at(i) + "' to SENTINEL CONFIG SET");
             }
             if (i + 1 == call.count()) {
@@ -134,7 +134,7 @@ final class LocalCommands implements Family {
 
     /// Replies with OK when the file is on disk.
     void flushconfig(Call call) {
-        DeferredWork.runAndReply(call, () -> {
+        DeferredWork.runInBackgroundAndReply(call, () -> {
             try {
                 configuration.configRewrite().writeFile();
             } catch (IOException e) {
@@ -151,7 +151,7 @@ final class LocalCommands implements Family {
 
     /// Replies with an array of maps.
     void pendingScripts(Call call) {
-        var pending = scripts.pendingScripts();
+        var pending = scriptQueue.pendingScripts();
         var reply = call.reply();
         reply.array(pending.size());
         for (var script : pending) {

@@ -16,56 +16,56 @@ import java.util.Optional;
 /// The options of SENTINEL SET.
 ///
 /// @param settings those for the whole group
-/// @param scripts those for this sentinel; an empty path removes a script
+/// @param scriptPaths those for this sentinel; an empty path removes a script
 /// @param renamedCommands the new names of commands, for this sentinel
-record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String, String> renamedCommands) {
+record MasterOptions(Settings settings, Map<Script, String> scriptPaths, Map<String, String> renamedCommands) {
     /// @throws CommandException if an option is not valid
-    static MasterOptions parse(Call call, LocalSettings local) {
+    static MasterOptions parse(Call call, LocalSettings localSettings) {
         var settings = Settings.newBuilder();
-        var scripts = new EnumMap<Script, String>(Script.class);
-        var renamed = new LinkedHashMap<String, String>();
-        int next = 3;
-        while (next < call.count()) {
-            var option = call.at(next).toString();
+        var scriptPaths = new EnumMap<Script, String>(Script.class);
+        var renamedCommands = new LinkedHashMap<String, String>();
+        int optionIndex = 3;
+        while (optionIndex < call.count()) {
+            var option = call.at(optionIndex).toString();
             var setting = MasterSetting.of(option);
             var script = Script.of(option);
-            boolean isRename = call.at(next).is("RENAME-COMMAND");
+            boolean isRename = call.at(optionIndex).is("RENAME-COMMAND");
             boolean isKnown = setting.isPresent() || script.isPresent() || isRename || MasterSetting.isIgnored(option);
-            int end = next + (isRename ? 3 : 2);
-            if (!isKnown || end > call.count()) {
+            int nextOptionIndex = optionIndex + (isRename ? 3 : 2);
+            if (!isKnown || nextOptionIndex > call.count()) {
                 throw CommandException.error("Unknown option or number of arguments for SENTINEL SET '" + option + "'");
             }
-            var value = call.at(next + 1).toString();
+            var value = call.at(optionIndex + 1).toString();
             if (setting.equals(Optional.of(MasterSetting.AUTH_PASS))) {
-                call.markSecret(next + 1);
-                value = LosslessUtf8.decode(call.at(next + 1).toBytes());
+                call.markSecret(optionIndex + 1);
+                value = LosslessUtf8.decode(call.at(optionIndex + 1).toBytes());
             }
             if (setting.isPresent() && !setting.get().setIfValid(settings, value)) {
                 throw CommandException.error("Invalid argument '" + value + "' for SENTINEL SET '" + option + "'");
             }
             if (script.isPresent()) {
-                scripts.put(script.get(), checkedScriptPath(script.get(), value, local));
+                scriptPaths.put(script.get(), checkedScriptPath(script.get(), value, localSettings));
             }
             if (isRename) {
-                renamed.put(value, call.at(next + 2).toString());
+                renamedCommands.put(value, call.at(optionIndex + 2).toString());
             }
-            next = end;
+            optionIndex = nextOptionIndex;
         }
-        return new MasterOptions(settings.build(), scripts, renamed);
+        return new MasterOptions(settings.build(), scriptPaths, renamedCommands);
     }
 
     /// Applies the options that belong to this sentinel.
-    void applyLocalOptions(String master, LocalSettings local) {
+    void applyLocalOptions(String masterName, LocalSettings localSettings) {
         try {
-            local.setScriptsAndRenames(master, scripts, renamedCommands);
+            localSettings.setScriptsAndRenames(masterName, scriptPaths, renamedCommands);
         } catch (ConfigException refused) {
             throw CommandException.error(refused.reason());
         }
     }
 
-    private static String checkedScriptPath(Script kind, String path, LocalSettings local) {
+    private static String checkedScriptPath(Script kind, String path, LocalSettings localSettings) {
         try {
-            local.requireScriptMayBeSet(kind, path);
+            localSettings.requireScriptMayBeSet(kind, path);
             return path;
         } catch (ConfigException refused) {
             throw CommandException.error(refused.reason());

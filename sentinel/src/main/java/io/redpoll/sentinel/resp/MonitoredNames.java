@@ -22,7 +22,7 @@ final class MonitoredNames {
     private static final String DUPLICATE_NAME_ERROR = "Duplicate master name";
 
     /// How many names are remembered that were removed through other sentinels.
-    private static final int REMOVED_NAMES_MAX = 256;
+    private static final int STALE_NAMES_MAX = 256;
 
     private final ControlGroup group;
     private final Set<String> locallyAddedNames = ConcurrentHashMap.newKeySet();
@@ -33,12 +33,12 @@ final class MonitoredNames {
         locallyAddedNames.addAll(configuredNames);
     }
 
-    void monitor(Monitor master, int quorum) throws IOException {
-        var name = master.getName();
-        var entry = ControlEntry.newBuilder().setMonitor(master);
+    void startMonitoring(Monitor monitorRequest, int quorum) throws IOException {
+        var name = monitorRequest.getName();
+        var entry = ControlEntry.newBuilder().setMonitor(monitorRequest);
         var outcome = group.commitAndAwaitApplied(entry);
         if (outcome.getReason().equals(DUPLICATE_NAME_ERROR) && !locallyAddedNames.contains(name)) {
-            if (!isMonitored(master)) {
+            if (!isMonitoredAtSameAddress(monitorRequest)) {
                 group.commitAndAwaitApplied(unmonitorEntry(name));
                 requireAccepted(group.commitAndAwaitApplied(entry));
             }
@@ -46,7 +46,7 @@ final class MonitoredNames {
             requireAccepted(outcome);
         }
         var state = group.state();
-        if (locallyAddedNames.size() > state.shards().size() + REMOVED_NAMES_MAX) {
+        if (locallyAddedNames.size() > state.shards().size() + STALE_NAMES_MAX) {
             locallyAddedNames.removeIf(other -> state.shard(other).isEmpty());
         }
         locallyAddedNames.add(name);
@@ -56,16 +56,16 @@ final class MonitoredNames {
     }
 
     /// Whether the group knows this address under this name.
-    private boolean isMonitored(Monitor master) {
+    private boolean isMonitoredAtSameAddress(Monitor monitorRequest) {
         return group.state().snapshot().getMonitoredList().stream()
-                .filter(known -> known.getShard().getName().equals(master.getName()))
-                .anyMatch(known -> known.getSeed().equals(master.getHost() + ":" + master.getPort())
+                .filter(known -> known.getShard().getName().equals(monitorRequest.getName()))
+                .anyMatch(known -> known.getSeed().equals(monitorRequest.getHost() + ":" + monitorRequest.getPort())
                         || known.getNodesList().stream()
-                                .anyMatch(node ->
-                                        node.getHost().equals(master.getHost()) && node.getPort() == master.getPort()));
+                                .anyMatch(node -> node.getHost().equals(monitorRequest.getHost())
+                                        && node.getPort() == monitorRequest.getPort()));
     }
 
-    void remove(String name) throws IOException {
+    void stopMonitoring(String name) throws IOException {
         var outcome = group.commitAndAwaitApplied(unmonitorEntry(name));
         if (!locallyAddedNames.remove(name)) {
             requireAccepted(outcome);

@@ -44,7 +44,7 @@ final class OpenAccessWarning implements StateListener {
     }
 
     private boolean listensOnlyLocally() {
-        return config.server().bindAddresses().stream()
+        return config.serverConfig().bindAddresses().stream()
                 .allMatch(host -> host.matches("-?(127\\.[0-9.]+|::1|localhost)"));
     }
 

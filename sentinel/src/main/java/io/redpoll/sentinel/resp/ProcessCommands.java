@@ -19,13 +19,13 @@ import java.util.function.Supplier;
 
 /// Commands for the sentinel as a process: INFO, ROLE, SHUTDOWN.
 final class ProcessCommands implements Family {
-    private final Info info;
+    private final Info infoReporter;
     private final Supplier<List<String>> masterNames;
     private final Runnable shutdownAction;
 
     /// @param masterNames returns the names of the monitored masters
-    ProcessCommands(Info info, Supplier<List<String>> masterNames, Runnable shutdownAction) {
-        this.info = info;
+    ProcessCommands(Info infoReporter, Supplier<List<String>> masterNames, Runnable shutdownAction) {
+        this.infoReporter = infoReporter;
         this.masterNames = masterNames;
         this.shutdownAction = shutdownAction;
     }
@@ -42,7 +42,7 @@ final class ProcessCommands implements Family {
 
     /// Replies with text, a line `name:value` for each fact.
     void info(Call call) {
-        info.replyWithRequestedSections(call);
+        infoReporter.replyWithRequestedSections(call);
     }
 
     final Command role = runs("role", NOSCRIPT, LOADING, STALE, FAST)

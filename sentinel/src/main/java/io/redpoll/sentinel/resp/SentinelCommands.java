@@ -40,32 +40,32 @@ import java.util.function.Consumer;
 /// are committed. So a change applies to every sentinel, unlike in Redis.
 public final class SentinelCommands implements Family {
     /// The limit for backtracking in one name, because a pattern is compared with all names on the event loop.
-    private static final int BACKTRACK_BYTES_MAX = 1 << 16;
+    private static final int GLOB_BACKTRACK_BYTES_MAX = 1 << 16;
 
     /// A reset takes one entry for each master, so that many resets at once could keep the group busy for an hour.
-    private static final int RESET_SECONDS_MAX = 30;
+    private static final int RESET_TIMEOUT_SECONDS = 30;
 
     private static final Consumer<RespWriter> OK_REPLY = RespWriter::ok;
 
-    private final ControlPlane plane;
-    private final InstanceDescriptions descriptions;
+    private final ControlPlane controlPlane;
+    private final InstanceDescriptions instanceDescriptions;
     private final LocalSettings localSettings;
-    private final AnnouncedHosts hosts;
-    private final MonitoredNames monitoredNames;
+    private final AnnouncedHosts announcedHosts;
+    private final MonitoredNames monitoredMasterNames;
     private final ReportedRoles reportedRoles;
 
-    SentinelCommands(ControlPlane plane, SentinelConfig config, AnnouncedHosts hosts) {
+    SentinelCommands(ControlPlane controlPlane, SentinelConfig config, AnnouncedHosts announcedHosts) {
         this.localSettings = config.localSettings();
-        this.monitoredNames = new MonitoredNames(
-                plane.group(),
+        this.monitoredMasterNames = new MonitoredNames(
+                controlPlane.controlGroup(),
                 config.masters().stream()
                         .filter(master -> master.address() != null)
                         .map(MasterDirectives::name)
                         .toList());
-        this.hosts = hosts;
-        this.plane = plane;
-        this.descriptions = new InstanceDescriptions(plane);
-        this.reportedRoles = new ReportedRoles(plane);
+        this.announcedHosts = announcedHosts;
+        this.controlPlane = controlPlane;
+        this.instanceDescriptions = new InstanceDescriptions(controlPlane);
+        this.reportedRoles = new ReportedRoles(controlPlane);
     }
 
     @Override
@@ -85,11 +85,11 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of maps.
     void masters(Call call) {
-        var shards = state().shards();
+        var shards = controlState().shards();
         call.reply().array(shards.size());
-        shards.forEach(shard -> descriptions
+        shards.forEach(shard -> instanceDescriptions
                 .describeMaster(reportedRoles.withActualMaster(shard))
-                .withAnnouncedHosts(hosts)
+                .withClientFacingHosts(announcedHosts)
                 .writeTo(call.reply()));
     }
 
@@ -105,9 +105,9 @@ public final class SentinelCommands implements Family {
 
     /// Replies with a map.
     void master(Call call) {
-        descriptions
+        instanceDescriptions
                 .describeMaster(reportedRoles.withActualMaster(requireShard(call)))
-                .withAnnouncedHosts(hosts)
+                .withClientFacingHosts(announcedHosts)
                 .writeTo(call.reply());
     }
 
@@ -123,9 +123,9 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of maps.
     void replicas(Call call) {
-        var replicas = descriptions.describeReplicas(reportedRoles.withActualMaster(requireShard(call)));
+        var replicas = instanceDescriptions.describeReplicas(reportedRoles.withActualMaster(requireShard(call)));
         call.reply().array(replicas.size());
-        replicas.forEach(fields -> fields.withAnnouncedHosts(hosts).writeTo(call.reply()));
+        replicas.forEach(fields -> fields.withClientFacingHosts(announcedHosts).writeTo(call.reply()));
     }
 
     final Command slaves = runs("sentinel|slaves master-name", ADMIN)
@@ -141,13 +141,13 @@ public final class SentinelCommands implements Family {
     /// Replies with an array of maps. All sentinels of a group monitor all masters.
     void sentinels(Call call) {
         var shard = requireShard(call);
-        var others = state().sentinels().stream()
-                .filter(other -> !other.getId().equals(plane.sentinelId()))
+        var otherSentinels = controlState().sentinels().stream()
+                .filter(other -> !other.getId().equals(controlPlane.sentinelId()))
                 .toList();
-        call.reply().array(others.size());
-        others.forEach(other -> descriptions
+        call.reply().array(otherSentinels.size());
+        otherSentinels.forEach(other -> instanceDescriptions
                 .describeSentinel(shard, other)
-                .withAnnouncedHosts(hosts)
+                .withClientFacingHosts(announcedHosts)
                 .writeTo(call.reply()));
     }
 
@@ -158,14 +158,14 @@ public final class SentinelCommands implements Family {
 
     /// Replies with host and port, or a nil array if no master has that name.
     void getMasterAddrByName(Call call) {
-        var shard = state().shard(call.at(2).toString());
+        var shard = controlState().shard(call.at(2).toString());
         if (shard.isEmpty()) {
             call.reply().nilArray();
             return;
         }
         var node = reportedRoles.withActualMaster(shard.get()).master();
         call.reply().array(2);
-        call.reply().bulk(hosts.hostForClients(node.getHost()));
+        call.reply().bulk(announcedHosts.hostForClients(node.getHost()));
         call.reply().bulk(Integer.toString(node.getPort()));
     }
 
@@ -185,13 +185,15 @@ public final class SentinelCommands implements Family {
         var host = call.at(2).toString();
         long port = call.longAt(3);
         call.longAt(4);
-        boolean down = state().shards().stream()
+        boolean isDown = controlState().shards().stream()
                 .filter(shard ->
                         shard.master().getHost().equals(host) && shard.master().getPort() == port)
-                .anyMatch(shard ->
-                        plane.health().verdictFor(shard.master(), shard).isSubjectivelyDown());
+                .anyMatch(shard -> controlPlane
+                        .healthMonitor()
+                        .verdictFor(shard.master(), shard)
+                        .isSubjectivelyDown());
         call.reply().array(3);
-        call.reply().integer(down ? 1 : 0);
+        call.reply().integer(isDown ? 1 : 0);
         call.reply().bulk("*");
         call.reply().integer(0);
     }
@@ -212,15 +214,15 @@ public final class SentinelCommands implements Family {
     void infoCache(Call call) {
         var shards = new LinkedHashSet<Shard>();
         for (int i = 2; i < call.count(); i++) {
-            state().shard(call.at(i).toString()).ifPresent(shards::add);
+            controlState().shard(call.at(i).toString()).ifPresent(shards::add);
         }
         var reply = call.reply();
         reply.array(shards.size() * 2);
         for (var shard : shards) {
             reply.bulk(shard.name());
             reply.array(1 + shard.replicas().size());
-            descriptions.writeCachedInfo(shard, shard.master(), reply);
-            shard.replicas().forEach(replica -> descriptions.writeCachedInfo(shard, replica, reply));
+            instanceDescriptions.writeCachedInfo(shard, shard.master(), reply);
+            shard.replicas().forEach(replica -> instanceDescriptions.writeCachedInfo(shard, replica, reply));
         }
     }
 
@@ -232,8 +234,9 @@ public final class SentinelCommands implements Family {
     /// Replies with the number of usable sentinels, or with an error that says why a failover would not work.
     void ckquorum(Call call) {
         var shard = requireShard(call);
-        DeferredWork.runAndReply(call, () -> {
-            var quorum = descriptions.checkQuorum(shard, plane.supervisors().failoverRefusal(shard));
+        DeferredWork.runInBackgroundAndReply(call, () -> {
+            var quorum = instanceDescriptions.checkQuorum(
+                    shard, controlPlane.shardSupervisors().failoverRefusal(shard));
             if (!quorum.isReached()) {
                 throw new CommandException(quorum.description());
             }
@@ -256,10 +259,13 @@ public final class SentinelCommands implements Family {
         var request = HandOverRequest.newBuilder()
                 .setNodeId(shard.master().getId())
                 .setGoal(HandOverGoal.TO_GO)
-                .setForce(plane.health().verdictFor(shard.master(), shard).isSubjectivelyDown())
+                .setForce(controlPlane
+                        .healthMonitor()
+                        .verdictFor(shard.master(), shard)
+                        .isSubjectivelyDown())
                 .build();
-        DeferredWork.runAndReply(call, () -> {
-            var reply = plane.controlService().handOver(request);
+        DeferredWork.runInBackgroundAndReply(call, () -> {
+            var reply = controlPlane.controlService().handOver(request);
             if (!reply.getDone()) {
                 throw new CommandException(withErrorCode(reply.getReason()));
             }
@@ -288,13 +294,13 @@ public final class SentinelCommands implements Family {
         if (port <= 0 || port > 65_535) {
             throw CommandException.error("Invalid port number");
         }
-        var entry = Monitor.newBuilder()
+        var monitorRequest = Monitor.newBuilder()
                 .setName(name)
                 .setHost(call.at(3).toString())
                 .setPort((int) port)
                 .build();
-        DeferredWork.runAndReply(call, () -> {
-            monitoredNames.monitor(entry, (int) quorum);
+        DeferredWork.runInBackgroundAndReply(call, () -> {
+            monitoredMasterNames.startMonitoring(monitorRequest, (int) quorum);
             return OK_REPLY;
         });
     }
@@ -307,8 +313,8 @@ public final class SentinelCommands implements Family {
     /// Replies with OK when no sentinel monitors the master any more.
     void remove(Call call) {
         var name = call.at(2).toString();
-        DeferredWork.runAndReply(call, () -> {
-            monitoredNames.remove(name);
+        DeferredWork.runInBackgroundAndReply(call, () -> {
+            monitoredMasterNames.stopMonitoring(name);
             return OK_REPLY;
         });
     }
@@ -324,15 +330,17 @@ public final class SentinelCommands implements Family {
         var name = call.at(2).toString();
         var options = MasterOptions.parse(call, localSettings);
         var settings = options.settings();
-        DeferredWork.runAndReply(call, () -> {
+        DeferredWork.runInBackgroundAndReply(call, () -> {
             if (!name.equals(ControlState.ALL_SHARDS_NAME)
-                    && state().shard(name).isEmpty()) {
-                plane.group().catchUpForClient(); // SENTINEL MONITOR may have gone to another sentinel a moment ago
+                    && controlState().shard(name).isEmpty()) {
+                controlPlane
+                        .controlGroup()
+                        .catchUpAtClientPriority(); // SENTINEL MONITOR may have gone to another sentinel a moment ago
                 requireShard(name);
             }
             options.applyLocalOptions(
                     name, localSettings); // first, because the entry makes the sentinel rewrite its file
-            propose(ControlEntry.newBuilder()
+            commitOrThrow(ControlEntry.newBuilder()
                     .setConfigure(Configure.newBuilder().setName(name).setSettings(settings)));
             return OK_REPLY;
         });
@@ -349,30 +357,34 @@ public final class SentinelCommands implements Family {
     /// Refused in strict mode while a master is down: the next election would need fewer answers, and could miss
     /// the only node that has an acknowledged write.
     void reset(Call call) {
-        var shards = state().shards().stream()
+        var shards = controlState().shards().stream()
                 .filter(Shard::isStandalone)
                 .filter(shard ->
-                        Glob.matchAndCountBytes(call.at(2), call.scratch(shard.name()), false, BACKTRACK_BYTES_MAX) > 0)
+                        Glob.matchAndCountBytes(call.at(2), call.scratch(shard.name()), false, GLOB_BACKTRACK_BYTES_MAX)
+                                > 0)
                 .toList();
         for (var shard : shards) {
             if (shard.strictReplicaCount() > 0
-                    && plane.health().verdictFor(shard.master(), shard).isSubjectivelyDown()) {
+                    && controlPlane
+                            .healthMonitor()
+                            .verdictFor(shard.master(), shard)
+                            .isSubjectivelyDown()) {
                 throw CommandException.error("replication-mode strict: master " + shard.name()
                         + " is down, and without its replicas acknowledged writes could be lost;"
                         + " SENTINEL FAILOVER accepts that");
             }
         }
         var names = shards.stream().map(Shard::name).toList(); // a waiting command keeps no former state
-        DeferredWork.runAndReply(call, () -> {
-            var deadline = Deadline.after(RESET_SECONDS_MAX, TimeUnit.SECONDS);
-            if (!names.isEmpty() || state().shards().isEmpty()) {
-                plane.discovery().removeUnreachableMembers();
+        DeferredWork.runInBackgroundAndReply(call, () -> {
+            var deadline = Deadline.after(RESET_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            if (!names.isEmpty() || controlState().shards().isEmpty()) {
+                controlPlane.groupDiscovery().removeUnreachableMembers();
             }
             for (var name : names) {
                 if (deadline.isExpired()) {
                     throw CommandException.error("the reset has timed out before master " + name);
                 }
-                var shard = state().shard(name).filter(Shard::isStandalone);
+                var shard = controlState().shard(name).filter(Shard::isStandalone);
                 if (shard.isPresent()) {
                     forgetReplicas(shard.get());
                 }
@@ -382,10 +394,11 @@ public final class SentinelCommands implements Family {
     }
 
     private void forgetReplicas(Shard shard) throws IOException {
-        propose(ControlEntry.newBuilder().setUnlearn(Unlearn.newBuilder().setShard(shard.name())));
-        var voters = shard.voterIds().subList(1, shard.voterIds().size()); // without the master
-        if (shard.strictReplicaCount() > 0 && !voters.isEmpty()) {
-            var refusal = plane.supervisors().voterAgreements().awaitVoterRemoval(shard.entry(), voters);
+        commitOrThrow(ControlEntry.newBuilder().setUnlearn(Unlearn.newBuilder().setShard(shard.name())));
+        var replicaVoterIds = shard.voterIds().subList(1, shard.voterIds().size()); // without the master
+        if (shard.strictReplicaCount() > 0 && !replicaVoterIds.isEmpty()) {
+            var refusal =
+                    controlPlane.shardSupervisors().voterAgreements().awaitVoterRemoval(shard.entry(), replicaVoterIds);
             if (refusal.isPresent()) {
                 throw CommandException.error(refusal.get());
             }
@@ -399,7 +412,7 @@ public final class SentinelCommands implements Family {
 
     /// Replies with 40 hexadecimal digits.
     void myid(Call call) {
-        call.reply().bulk(plane.sentinelId());
+        call.reply().bulk(controlPlane.sentinelId());
     }
 
     final Command peers = runs("sentinel|peers", ADMIN)
@@ -409,8 +422,8 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of `host:port`. Redis has no such subcommand.
     void peers(Call call) {
-        var leader = plane.group().leaderAddress();
-        List<HostAndPort> members = new ArrayList<>(plane.group().memberAddresses());
+        var leader = controlPlane.controlGroup().leaderAddress();
+        List<HostAndPort> members = new ArrayList<>(controlPlane.controlGroup().memberAddresses());
         leader.ifPresent(first -> {
             members.remove(first);
             members.addFirst(first);
@@ -424,8 +437,8 @@ public final class SentinelCommands implements Family {
             .since("6.2.0", "O(1)")
             .by(CommandHelp::replyWithHelp);
 
-    private ControlState state() {
-        return plane.group().state();
+    private ControlState controlState() {
+        return controlPlane.controlGroup().state();
     }
 
     private Shard requireShard(Call call) {
@@ -433,11 +446,11 @@ public final class SentinelCommands implements Family {
     }
 
     private Shard requireShard(String name) {
-        return state().shard(name).orElseThrow(() -> CommandException.error("No such master with that name"));
+        return controlState().shard(name).orElseThrow(() -> CommandException.error("No such master with that name"));
     }
 
-    private void propose(ControlEntry.Builder entry) throws IOException {
-        var outcome = plane.group().commitAndAwaitApplied(entry);
+    private void commitOrThrow(ControlEntry.Builder entry) throws IOException {
+        var outcome = controlPlane.controlGroup().commitAndAwaitApplied(entry);
         if (!outcome.getAccepted()) {
             throw CommandException.error(outcome.getReason());
         }

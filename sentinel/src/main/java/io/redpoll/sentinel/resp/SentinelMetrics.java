@@ -10,36 +10,43 @@ import io.redpoll.sentinel.state.Shard;
 
 /// Metrics of the group and of the masters, with the names and labels of redis_exporter if it has them.
 public final class SentinelMetrics implements MultiCollector {
-    private final ControlPlane plane;
+    private final ControlPlane controlPlane;
     private final SentinelRespServer server;
-    private final InstanceDescriptions descriptions;
+    private final InstanceDescriptions instanceDescriptions;
 
-    public SentinelMetrics(ControlPlane plane, SentinelRespServer server) {
-        this.plane = plane;
+    public SentinelMetrics(ControlPlane controlPlane, SentinelRespServer server) {
+        this.controlPlane = controlPlane;
         this.server = server;
-        this.descriptions = new InstanceDescriptions(plane);
+        this.instanceDescriptions = new InstanceDescriptions(controlPlane);
     }
 
     @Override
     public MetricSnapshots collect() {
         var scrape = new Scrape();
-        var state = plane.group().state();
-        var counts = plane.supervisors().failoverCounts();
+        var state = controlPlane.controlGroup().state();
+        var failoverCounts = controlPlane.shardSupervisors().failoverCounts();
         scrape.addSample(
                 "redpoll_map_version",
                 "The version of the cluster map that this sentinel has.",
                 state.map().getVersion());
-        var help = "Planned failovers by this sentinel: before a master was stopped, or on request.";
-        scrape.addSample("redpoll_handovers_total", help, counts.handOverCount(), "result", "done");
-        scrape.addSample("redpoll_handovers_total", help, counts.failedHandOverCount(), "result", "failed");
+        var handOverHelpText = "Planned failovers by this sentinel: before a master was stopped, or on request.";
+        scrape.addSample(
+                "redpoll_handovers_total",
+                handOverHelpText,
+                failoverCounts.successfulHandOverCount(),
+                "result",
+                "done");
+        scrape.addSample(
+                "redpoll_handovers_total", handOverHelpText, failoverCounts.failedHandOverCount(), "result", "failed");
         scrape.addSample(
                 "redis_sentinel_masters",
                 "Masters that are watched.",
                 state.shards().size());
         scrape.addSample("redis_sentinel_tilt", "Always 0: there is no tilt mode.", 0);
         var scripts = server.pendingScripts();
-        long running = scripts.stream().filter(ScriptQueue.Pending::isRunning).count();
-        scrape.addSample("redis_sentinel_running_scripts", "Scripts that are running.", running);
+        long runningScriptCount =
+                scripts.stream().filter(ScriptQueue.Pending::isRunning).count();
+        scrape.addSample("redis_sentinel_running_scripts", "Scripts that are running.", runningScriptCount);
         scrape.addSample("redis_sentinel_scripts_queue_length", "Scripts that run or wait.", scripts.size());
         scrape.addSample("redis_sentinel_simulate_failure_flags", "Always 0.", 0);
         for (var shard : state.shards()) {
@@ -57,23 +64,23 @@ public final class SentinelMetrics implements MultiCollector {
                 "Whether the master of a shard answers this sentinel, and leads.",
                 Diagnosis.hasActiveMaster(
                         shard,
-                        plane.health().verdictFor(master, shard),
-                        plane.health().lastObservation(master)),
+                        controlPlane.healthMonitor().verdictFor(master, shard),
+                        controlPlane.healthMonitor().lastObservation(master)),
                 labels);
         scrape.addSample(
                 "redpoll_failovers_total",
                 "Failovers by this sentinel after a master had failed.",
-                plane.supervisors().failoverCounts().failoverCount(shard.name()),
+                controlPlane.shardSupervisors().failoverCounts().failoverCount(shard.name()),
                 labels);
         scrape.addSample(
                 "redpoll_last_failover_timestamp_seconds",
                 "Time of the last such failover, in seconds since 1970; 0 if there was none since the start.",
-                plane.supervisors().failoverCounts().lastFailoverAtMs(shard.name()) / 1_000,
+                controlPlane.shardSupervisors().failoverCounts().lastFailoverAtMs(shard.name()) / 1_000,
                 labels);
     }
 
     private void addMasterMetrics(Scrape scrape, Shard shard, int sentinelCount) {
-        var verdict = plane.health().verdictFor(shard.master(), shard);
+        var verdict = controlPlane.healthMonitor().verdictFor(shard.master(), shard);
         var status = verdict.isObjectivelyDown() ? "odown" : verdict.isSubjectivelyDown() ? "sdown" : "ok";
         var address = shard.master().getHost() + ":" + shard.master().getPort();
         scrape.addSample(
@@ -86,7 +93,7 @@ public final class SentinelMetrics implements MultiCollector {
                 address,
                 "master_status",
                 status);
-        var quorum = descriptions.checkQuorum(shard);
+        var quorum = instanceDescriptions.checkQuorum(shard);
         scrape.addSample(
                 "redis_sentinel_master_ckquorum_status",
                 "Whether enough sentinels answer to replace a master.",
@@ -97,23 +104,24 @@ public final class SentinelMetrics implements MultiCollector {
                 quorum.description());
         var labels = new String[] {"master_name", shard.name(), "master_address", address};
         var directives = shard.directives();
-        long usable = shard.replicas().stream()
-                .filter(replica -> !plane.health().verdictFor(replica, shard).isSubjectivelyDown())
+        long reachableReplicaCount = shard.replicas().stream()
+                .filter(replica ->
+                        !controlPlane.healthMonitor().verdictFor(replica, shard).isSubjectivelyDown())
                 .count();
         scrape.addSample(
                 "redis_sentinel_master_slaves", "Replicas.", shard.replicas().size(), labels);
-        scrape.addSample("redis_sentinel_master_ok_slaves", "Replicas that answer.", usable, labels);
+        scrape.addSample("redis_sentinel_master_ok_slaves", "Replicas that answer.", reachableReplicaCount, labels);
         scrape.addSample("redis_sentinel_master_sentinels", "Sentinels.", Math.max(1, sentinelCount), labels);
         scrape.addSample(
                 "redis_sentinel_master_ok_sentinels",
                 "Sentinels that answer.",
-                descriptions.usableSentinelCount(shard),
+                instanceDescriptions.usableSentinelCount(shard),
                 labels);
         scrape.addSample("redis_sentinel_master_config_epoch", "The epoch of the master.", shard.epoch(), labels);
         scrape.addSample(
                 "redis_sentinel_master_last_ok_ping_reply_seconds",
                 "Seconds since the master last answered.",
-                plane.health().silenceOf(shard.master()).silentMs() / 1e3,
+                controlPlane.healthMonitor().silenceOf(shard.master()).silentMs() / 1e3,
                 labels);
         scrape.addSample("redis_sentinel_master_setting_ckquorum", "quorum", directives.quorum(), labels);
         scrape.addSample(

@@ -56,7 +56,7 @@ public final class SentinelRespServer implements AutoCloseable {
     private static final int EVENT_LOOP_COUNT = 1;
 
     /// Events are compared with all patterns on the threads that check nodes and run failovers.
-    private static final int PATTERN_BYTES_MAX = 16 << 10;
+    private static final int PUBSUB_PATTERN_BYTES_MAX = 16 << 10;
 
     private static final HelloInfo HELLO_INFO = new HelloInfo() {
         @Override
@@ -78,13 +78,13 @@ public final class SentinelRespServer implements AutoCloseable {
     private final Sessions sessions;
     private final UserAccounts accounts;
     private final Users users;
-    private final UserChanges userChanges;
-    private final ScriptQueue scripts;
-    private final AnnouncedHosts hosts;
+    private final UserChanges userChangeProposer;
+    private final ScriptQueue scriptQueue;
+    private final AnnouncedHosts announcedHosts;
     private final OpenAccessWarning openAccessWarning;
 
     private final Runnable shutdownAction;
-    private final Info info;
+    private final Info infoReporter;
     private final CommandTable commandTable;
 
     /// Creates the server, which does not listen yet.
@@ -95,7 +95,7 @@ public final class SentinelRespServer implements AutoCloseable {
     /// @throws IOException if the configured users or `rename-command` are not valid
     public SentinelRespServer(
             SentinelConfig config,
-            ControlPlane plane,
+            ControlPlane controlPlane,
             PeerServer peerServer,
             TlsContext tls,
             Events events,
@@ -112,27 +112,29 @@ public final class SentinelRespServer implements AutoCloseable {
         users = accounts.users();
         var limits = new ConfiguredLimits(directives, KeyspaceDirectives.createLiveConfig(directives), users);
         sessions = new Sessions(limits);
-        pubSubChannels = new Channels(limits::subscriberOutputBytesMax, PATTERN_BYTES_MAX);
-        userChanges = accounts.newUserChanges(sessions, pubSubChannels, UserChanges.Cluster.NONE);
-        scripts = new ScriptQueue(config.directives().directory(), ScriptQueue.Timing.DEFAULT, events);
-        hosts = new AnnouncedHosts(config.localSettings());
+        pubSubChannels = new Channels(limits::subscriberOutputBytesMax, PUBSUB_PATTERN_BYTES_MAX);
+        userChangeProposer = accounts.newUserChanges(sessions, pubSubChannels, UserChanges.Cluster.NONE);
+        scriptQueue = new ScriptQueue(config.directives().directory(), ScriptQueue.Timing.DEFAULT, events);
+        announcedHosts = new AnnouncedHosts(config.localSettings());
         openAccessWarning = new OpenAccessWarning(
                 config, () -> users.defaultUser().needsNoPassword() && !limits.acceptsOnlyLoopback(), events);
-        info = new Info(List.of(
+        infoReporter = new Info(List.of(
                 new ServerSection(
                         clock,
                         HELLO_INFO,
-                        config::mainPort,
+                        config::peerPort,
                         this::listenerInfoLines,
-                        config.process().supervisionMode(),
+                        config.processConfig().supervisionMode(),
                         directives.configFile()),
                 new ClientsSection(sessions, limits, null, null),
                 new StatsSection(new Counters(), sessions, accounts.aclLog(), pubSubChannels),
                 new CpuSection(),
-                new SentinelSection(plane, scripts, hosts)));
-        commandTable = createTable(
-                new SentinelCommands(plane, config, hosts),
-                () -> plane.group().state().shards().stream().map(Shard::name).toList());
+                new SentinelSection(controlPlane, scriptQueue, announcedHosts)));
+        commandTable = buildCommandsAndLoadUsers(
+                new SentinelCommands(controlPlane, config, announcedHosts),
+                () -> controlPlane.controlGroup().state().shards().stream()
+                        .map(Shard::name)
+                        .toList());
         server = new RespServer(
                 limits,
                 EVENT_LOOP_COUNT,
@@ -141,35 +143,38 @@ public final class SentinelRespServer implements AutoCloseable {
                 tls,
                 () -> new SentinelRunner(commandTable, clock, accounts.auditLog()),
                 loopWatch);
-        registerListeners(plane);
+        registerListeners(controlPlane);
     }
 
-    private void registerListeners(ControlPlane plane) {
-        plane.group().addListener(hosts);
-        hosts.updateState(plane.group().state());
-        plane.group().addListener(openAccessWarning);
-        openAccessWarning.warnIfExposed(plane.group().state());
+    private void registerListeners(ControlPlane controlPlane) {
+        controlPlane.controlGroup().addListener(announcedHosts);
+        announcedHosts.updateState(controlPlane.controlGroup().state());
+        controlPlane.controlGroup().addListener(openAccessWarning);
+        openAccessWarning.warnIfExposed(controlPlane.controlGroup().state());
         var eventScripts = new EventScripts(
-                config.localSettings(), scripts, () -> plane.group().isLeader());
+                config.localSettings(),
+                scriptQueue,
+                () -> controlPlane.controlGroup().isLeader());
         events.subscribe((event, message) -> {
-            var announced = hosts.replaceHostsIn(message);
-            publish(event, announced);
-            eventScripts.accept(event, announced);
+            var clientFacingMessage = announcedHosts.withClientFacingHosts(message);
+            publish(event, clientFacingMessage);
+            eventScripts.accept(event, clientFacingMessage);
         });
     }
 
     /// Creates the table of all commands, and loads the users, whose rules refer to it.
-    private CommandTable createTable(Family sentinelCommands, Supplier<List<String>> masters) throws IOException {
+    private CommandTable buildCommandsAndLoadUsers(Family sentinelCommands, Supplier<List<String>> masterNames)
+            throws IOException {
         List<Family> families = List.of(
                 new ConnectionCommands(users, pubSubChannels::unsubscribeAll, HELLO_INFO),
                 new UpgradeCommands(
                         peerServer, new PeerRights(PeerRights.ServerKind.SENTINEL, users, this::commandTable)),
                 new ClientCommands(sessions, users, 1, () -> false),
-                new AclCommands(users, accounts.aclLog(), userChanges, this::commandTable),
+                new AclCommands(users, accounts.aclLog(), userChangeProposer, this::commandTable),
                 new CommandCommands(this::commandTable),
                 new Family.Without(new PubSubCommands(pubSubChannels, Broadcast.NONE), Set.of("publish", "spublish")),
-                new ProcessCommands(info, masters, shutdownAction),
-                new LocalCommands(config, scripts, hosts, events),
+                new ProcessCommands(infoReporter, masterNames, shutdownAction),
+                new LocalCommands(config, scriptQueue, announcedHosts, events),
                 sentinelCommands);
         var directives = config.directives().config();
         CommandTable commands;
@@ -181,10 +186,10 @@ public final class SentinelRespServer implements AutoCloseable {
         users.setChangeListener(peerServer::endCallsWithRevokedRights);
         accounts.loadUsers(commands);
         if (AclConfig.of(directives).aclFile().isEmpty()) {
-            var changed = new ChangedUsers(users, config.configRewrite());
+            var changedUsers = new ChangedUsers(users, config.configRewrite());
             users.setChangeListener(() -> {
                 peerServer.endCallsWithRevokedRights();
-                changed.recordChanges();
+                changedUsers.copyChangesToConfigRewrite();
             });
         }
         return commands;
@@ -215,25 +220,25 @@ public final class SentinelRespServer implements AutoCloseable {
     ///
     /// @throws IOException if an address cannot be bound
     public void listen() throws IOException {
-        server.listen(config.server());
+        server.listen(config.serverConfig());
     }
 
     /// The lines of `INFO everything`.
     public Stream<String> infoLines() {
-        return info.linesOfAllSections();
+        return infoReporter.linesOfAllSections();
     }
 
     /// The notification and reconfiguration scripts that run or wait.
     List<ScriptQueue.Pending> pendingScripts() {
-        return scripts.pendingScripts();
+        return scriptQueue.pendingScripts();
     }
 
     @Override
     public void close() {
         server.close();
 
-        scripts.close();
-        hosts.close();
+        scriptQueue.close();
+        announcedHosts.close();
         accounts.close();
     }
 }

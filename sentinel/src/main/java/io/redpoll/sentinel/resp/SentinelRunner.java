@@ -37,7 +37,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     private static final int BATCH_REPLY_BYTES_MAX = 256 << 10;
 
     /// A batch also ends after this time, so that the event loop can serve other clients.
-    private static final long BATCH_NS_MAX = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long BATCH_DURATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final int ARGUMENTS_MAX = 2_000;
     private static final int REQUEST_BYTES_MAX = 256 << 10;
@@ -48,69 +48,69 @@ final class SentinelRunner implements Runner, DispatchControl {
     private final CommandFinder commandFinder;
 
     /// The state of a node without data and without restrictions, so that commands are admitted as in a node.
-    private final ServingState state = new ServingState(false, "");
+    private final ServingState servingState = new ServingState(false, "");
 
     private final Clock clock;
-    private final AuditLog audit;
+    private final AuditLog auditLog;
     private final TurnLimit turnLimit = new TurnLimit();
     private @Nullable Call reusableCall;
-    private long nowMs;
+    private long batchStartedAtMs;
 
-    SentinelRunner(CommandTable table, Clock clock, AuditLog audit) {
+    SentinelRunner(CommandTable table, Clock clock, AuditLog auditLog) {
         this.commandFinder = new CommandFinder(table, false);
         this.clock = clock;
-        this.audit = audit;
+        this.auditLog = auditLog;
     }
 
     @Override
     public int run(Session session, Requests requests) {
-        nowMs = clock.nowMs();
-        long beganNs = System.nanoTime();
-        long lastNs = beganNs;
-        int done = 0;
-        while (done < requests.count() && !session.isWaiting() && !session.isClosing()) {
-            var command = commandFinder.find(requests, done);
+        batchStartedAtMs = clock.nowMs();
+        long batchStartNs = System.nanoTime();
+        long commandStartNs = batchStartNs;
+        int executedCount = 0;
+        while (executedCount < requests.count() && !session.isWaiting() && !session.isClosing()) {
+            var command = commandFinder.find(requests, executedCount);
             if (turnLimit.deferIfOverLimit(session, command)) {
                 break;
             }
-            runCommand(session, command, requests, done);
-            done++;
-            long endedNs = System.nanoTime();
-            turnLimit.recordElapsedTime(session, command, endedNs - lastNs);
-            lastNs = endedNs;
-            if (session.reply().size() > BATCH_REPLY_BYTES_MAX || endedNs - beganNs > BATCH_NS_MAX) {
+            runCommand(session, command, requests, executedCount);
+            executedCount++;
+            long commandEndNs = System.nanoTime();
+            turnLimit.recordElapsedTime(session, command, commandEndNs - commandStartNs);
+            commandStartNs = commandEndNs;
+            if (session.reply().size() > BATCH_REPLY_BYTES_MAX || commandEndNs - batchStartNs > BATCH_DURATION_NS_MAX) {
                 break;
             }
         }
-        return done;
+        return executedCount;
     }
 
-    private void runCommand(Session session, Command command, Requests requests, int request) {
+    private void runCommand(Session session, Command command, Requests requests, int requestIndex) {
         var reply = session.reply();
-        int replyStart = reply.size();
+        int replyStartOffset = reply.size();
         session.info().recordCommand(command.name);
-        var next = prepareCall(session, command, requests, request);
-        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttpRequest(next.at(0), session)) {
+        var call = prepareCall(session, command, requests, requestIndex);
+        if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttpRequest(call.at(0), session)) {
             return;
         }
         try {
-            var refused = Admission.checkClientCommand(next, state);
-            if (refused != null) {
-                throw refused;
+            var refusal = Admission.checkClientCommand(call, servingState);
+            if (refusal != null) {
+                throw refusal;
             }
-            requireWithinSizeLimits(next);
-            execute(next, replyStart);
-            if (audit.isEnabled() && command.has(Flag.ADMIN)) {
-                audit.logCommand(session, redactedArguments(next));
+            requireWithinSizeLimits(call);
+            execute(call, replyStartOffset);
+            if (auditLog.isEnabled() && command.has(Flag.ADMIN)) {
+                auditLog.logCommand(session, redactedArguments(call));
             }
         } catch (CommandException error) {
-            reply.truncate(replyStart);
+            reply.truncate(replyStartOffset);
             reply.error(error.wireBytes());
         } catch (OffloadException tooSlow) {
-            reply.truncate(replyStart);
+            reply.truncate(replyStartOffset);
             reply.error("ERR this command takes too long for a sentinel");
         }
-        session.applyReplyMode(replyStart, Admission.repliesByPush(command));
+        session.applyReplyMode(replyStartOffset, Admission.repliesByPush(command));
     }
 
     /// Pub/Sub commands are exempt, because clients subscribe to all their channels at once after a reconnect.
@@ -122,21 +122,21 @@ final class SentinelRunner implements Runner, DispatchControl {
         if (call.count() > ARGUMENTS_MAX) {
             throw CommandException.tooManyArguments(command.name, ARGUMENTS_MAX);
         }
-        long bytes = 0;
+        long totalArgumentBytes = 0;
         for (int i = 0; i < call.count(); i++) {
             long length = call.at(i).length();
             if (command.group() == Group.SENTINEL && length > StateLimits.PASSWORD_LENGTH_MAX) {
                 throw CommandException.error("argument is longer than " + StateLimits.PASSWORD_LENGTH_MAX + " bytes");
             }
-            bytes += length;
+            totalArgumentBytes += length;
         }
-        if (bytes > REQUEST_BYTES_MAX) {
+        if (totalArgumentBytes > REQUEST_BYTES_MAX) {
             throw CommandException.ARGUMENTS_TOO_LONG_IN_TOTAL;
         }
     }
 
-    private static void execute(Call call, int replyStart) {
-        call.session().replyLimit().beginReply(/* isAbortable= */ true, replyStart);
+    private static void execute(Call call, int replyStartOffset) {
+        call.session().replyLimit().beginReply(/* isAbortable= */ true, replyStartOffset);
         try {
             call.command().handler.run(call);
         } catch (BufferTooLongException tooLong) {
@@ -144,7 +144,7 @@ final class SentinelRunner implements Runner, DispatchControl {
         } catch (TextTooLongException tooLong) {
             throw CommandException.ARGUMENT_TOO_LONG;
         } finally {
-            call.session().replyLimit().endReplyAndReportIfDropped(replyStart);
+            call.session().replyLimit().endReplyAndReportIfDropped(replyStartOffset);
             call.memory().release();
         }
     }
@@ -156,14 +156,14 @@ final class SentinelRunner implements Runner, DispatchControl {
                 .toList();
     }
 
-    private Call prepareCall(Session session, Command command, Requests requests, int request) {
-        var next = reusableCall;
-        if (next == null) {
-            next = new Call(this, () -> nowMs, session, command);
-            reusableCall = next;
+    private Call prepareCall(Session session, Command command, Requests requests, int requestIndex) {
+        var call = reusableCall;
+        if (call == null) {
+            call = new Call(this, () -> batchStartedAtMs, session, command);
+            reusableCall = call;
         }
-        next.resetForRequest(session, command, requests, request);
-        return next;
+        call.resetForRequest(session, command, requests, requestIndex);
+        return call;
     }
 
     @Override

@@ -8,14 +8,14 @@ import io.redpoll.sentinel.state.Shard;
 
 /// INFO sentinel: one line for each master.
 final class SentinelSection implements InfoSection {
-    private final ControlPlane plane;
-    private final ScriptQueue scripts;
-    private final AnnouncedHosts hosts;
+    private final ControlPlane controlPlane;
+    private final ScriptQueue scriptQueue;
+    private final AnnouncedHosts announcedHosts;
 
-    SentinelSection(ControlPlane plane, ScriptQueue scripts, AnnouncedHosts hosts) {
-        this.plane = plane;
-        this.scripts = scripts;
-        this.hosts = hosts;
+    SentinelSection(ControlPlane controlPlane, ScriptQueue scriptQueue, AnnouncedHosts announcedHosts) {
+        this.controlPlane = controlPlane;
+        this.scriptQueue = scriptQueue;
+        this.announcedHosts = announcedHosts;
     }
 
     @Override
@@ -24,34 +24,41 @@ final class SentinelSection implements InfoSection {
     }
 
     @Override
-    public void writeFields(InfoLines to) {
-        var state = plane.group().state();
-        var pending = scripts.pendingScripts();
-        to.addField("sentinel_masters", state.shards().size())
+    public void writeFields(InfoLines lines) {
+        var state = controlPlane.controlGroup().state();
+        var pendingScripts = scriptQueue.pendingScripts();
+        lines.addField("sentinel_masters", state.shards().size())
                 .addField("sentinel_tilt", 0)
                 .addField("sentinel_tilt_since_seconds", -1)
                 .addField(
                         "sentinel_running_scripts",
-                        pending.stream().filter(ScriptQueue.Pending::isRunning).count())
-                .addField("sentinel_scripts_queue_length", pending.size())
+                        pendingScripts.stream()
+                                .filter(ScriptQueue.Pending::isRunning)
+                                .count())
+                .addField("sentinel_scripts_queue_length", pendingScripts.size())
                 .addField("sentinel_simulate_failure_flags", 0)
                 .addField(
                         "sentinel_group_leader",
-                        plane.group().leaderAddress().map(Object::toString).orElse(""))
-                .addField("sentinel_group_term", plane.group().term())
+                        controlPlane
+                                .controlGroup()
+                                .leaderAddress()
+                                .map(Object::toString)
+                                .orElse(""))
+                .addField("sentinel_group_term", controlPlane.controlGroup().term())
                 .addField("cluster_map_version", state.map().getVersion());
-        int number = 0;
+        int masterIndex = 0;
         for (var shard : state.shards()) {
-            to.addField("master" + number, masterLine(shard, state.sentinels().size()));
-            number++;
+            lines.addField(
+                    "master" + masterIndex, masterLine(shard, state.sentinels().size()));
+            masterIndex++;
         }
     }
 
     private String masterLine(Shard shard, int sentinelCount) {
-        var verdict = plane.health().verdictFor(shard.master(), shard);
+        var verdict = controlPlane.healthMonitor().verdictFor(shard.master(), shard);
         var status = verdict.isObjectivelyDown() ? "odown" : verdict.isSubjectivelyDown() ? "sdown" : "ok";
         return "name=" + shard.name() + ",status=" + status + ",address="
-                + hosts.hostForClients(shard.master().getHost()) + ":"
+                + announcedHosts.hostForClients(shard.master().getHost()) + ":"
                 + shard.master().getPort() + ",slaves=" + shard.replicas().size() + ",sentinels="
                 + Math.max(1, sentinelCount);
     }

@@ -14,24 +14,24 @@ import java.util.function.BooleanSupplier;
 /// @param isLeader whether this sentinel leads the group, and so runs the failovers
 public record EventScripts(LocalSettings settings, ScriptQueue queue, BooleanSupplier isLeader)
         implements BiConsumer<String, String> {
-    private static final String SWITCH_MASTER = "+switch-master";
+    private static final String SWITCH_MASTER_EVENT = "+switch-master";
 
     /// The events that Redis logs below the level `warning`, for which it runs no script.
-    private static final Set<String> MINOR_EVENTS = Set.of("+slave", "+slave-reconf-sent", "+sentinel");
+    private static final Set<String> EVENTS_WITHOUT_SCRIPTS = Set.of("+slave", "+slave-reconf-sent", "+sentinel");
 
     @Override
     public void accept(String event, String message) {
         var words = List.of(message.split(" ", -1));
-        var master = masterName(event, words);
-        if (master.isEmpty() || MINOR_EVENTS.contains(event)) {
+        var masterName = masterName(event, words);
+        if (masterName.isEmpty() || EVENTS_WITHOUT_SCRIPTS.contains(event)) {
             return;
         }
-        settings.scriptPath(master.get(), Script.NOTIFICATION)
+        settings.scriptPath(masterName.get(), Script.NOTIFICATION)
                 .ifPresent(path -> queue.add(List.of(path, event, message)));
-        if (event.equals(SWITCH_MASTER)) {
-            settings.scriptPath(master.get(), Script.CLIENT_RECONFIG).ifPresent(path -> {
+        if (event.equals(SWITCH_MASTER_EVENT)) {
+            settings.scriptPath(masterName.get(), Script.CLIENT_RECONFIG).ifPresent(path -> {
                 var role = isLeader.getAsBoolean() ? "leader" : "observer";
-                var arguments = new ArrayList<>(List.of(path, master.get(), role, "start"));
+                var arguments = new ArrayList<>(List.of(path, masterName.get(), role, "start"));
                 arguments.addAll(words.subList(1, words.size()));
                 queue.add(arguments);
             });
@@ -40,14 +40,14 @@ public record EventScripts(LocalSettings settings, ScriptQueue queue, BooleanSup
 
     /// The name of the master that an event is about.
     private static Optional<String> masterName(String event, List<String> words) {
-        int index;
-        if (event.equals(SWITCH_MASTER)) {
-            index = 0;
+        int nameIndex;
+        if (event.equals(SWITCH_MASTER_EVENT)) {
+            nameIndex = 0;
         } else if (event.equals("+new-epoch") || words.getFirst().equals("master")) {
-            index = 1;
+            nameIndex = 1;
         } else {
-            index = words.contains("@") ? words.indexOf("@") + 1 : words.size();
+            nameIndex = words.contains("@") ? words.indexOf("@") + 1 : words.size();
         }
-        return index < words.size() ? Optional.of(words.get(index)) : Optional.empty();
+        return nameIndex < words.size() ? Optional.of(words.get(nameIndex)) : Optional.empty();
     }
 }

@@ -30,23 +30,23 @@ public final class ScriptQueue implements AutoCloseable {
 
     private static final int SIGNAL_NUMBER_MAX = 64;
 
-    private final Path directory;
+    private final Path workingDirectory;
     private final Timing timing;
     private final Events events;
     private final List<Job> jobs = new ArrayList<>();
 
     /// So that a flood of events queues only one task.
-    private boolean isStartQueued;
+    private boolean isStartTaskQueued;
 
     /// Starts the processes. Its thread exists only while there is work.
-    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
+    private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("scripts").daemon().factory(), (task, closed) -> {});
 
     /// The time limits for scripts.
     ///
-    /// @param runTimeMax after which a script is killed
+    /// @param runTimeout after which a script is killed
     /// @param firstRetryDelay the delay before the second run
-    public record Timing(Duration runTimeMax, Duration firstRetryDelay) {
+    public record Timing(Duration runTimeout, Duration firstRetryDelay) {
         public static final Timing DEFAULT = new Timing(Duration.ofSeconds(60), Duration.ofSeconds(30));
     }
 
@@ -64,21 +64,21 @@ public final class ScriptQueue implements AutoCloseable {
         long pid;
 
         /// When it started, or when it may start.
-        long startNs = System.nanoTime();
+        long startedOrDueAtNs = System.nanoTime();
 
         Job(List<String> arguments) {
             this.arguments = arguments;
         }
     }
 
-    /// @param directory the working directory of the scripts, against which their paths are resolved
-    public ScriptQueue(Path directory, Timing timing, Events events) {
-        this.directory = directory;
+    /// @param workingDirectory the working directory of the scripts, against which their paths are resolved
+    public ScriptQueue(Path workingDirectory, Timing timing, Events events) {
+        this.workingDirectory = workingDirectory;
         this.timing = timing;
         this.events = events;
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(1, TimeUnit.MINUTES);
-        timer.allowCoreThreadTimeOut(true);
+        scheduler.setRemoveOnCancelPolicy(true);
+        scheduler.setKeepAliveTime(1, TimeUnit.MINUTES);
+        scheduler.allowCoreThreadTimeOut(true);
     }
 
     /// Adds a script; does not block.
@@ -89,15 +89,15 @@ public final class ScriptQueue implements AutoCloseable {
         if (jobs.size() > QUEUED_SCRIPTS_MAX) {
             jobs.stream().filter(job -> !job.isRunning).findFirst().ifPresent(jobs::remove);
         }
-        if (!isStartQueued) {
-            isStartQueued = true;
-            timer.execute(this::startQueued);
+        if (!isStartTaskQueued) {
+            isStartTaskQueued = true;
+            scheduler.execute(this::runQueuedStartTask);
         }
     }
 
-    private void startQueued() {
+    private void runQueuedStartTask() {
         synchronized (this) {
-            isStartQueued = false;
+            isStartTaskQueued = false;
         }
         startDueJobs();
     }
@@ -109,8 +109,8 @@ public final class ScriptQueue implements AutoCloseable {
                         job.arguments,
                         job.isRunning,
                         job.pid,
-                        TimeUnit.NANOSECONDS.toMillis(
-                                Math.max(0, job.isRunning ? nowNs - job.startNs : job.startNs - nowNs)),
+                        TimeUnit.NANOSECONDS.toMillis(Math.max(
+                                0, job.isRunning ? nowNs - job.startedOrDueAtNs : job.startedOrDueAtNs - nowNs)),
                         job.runCount))
                 .toList();
     }
@@ -127,9 +127,9 @@ public final class ScriptQueue implements AutoCloseable {
         }
         long nowNs = System.nanoTime();
         for (var job : jobs) {
-            if (!job.isRunning && nowNs - job.startNs >= 0) {
+            if (!job.isRunning && nowNs - job.startedOrDueAtNs >= 0) {
                 job.isRunning = true;
-                job.startNs = nowNs;
+                job.startedOrDueAtNs = nowNs;
                 job.runCount++;
                 return job;
             }
@@ -139,11 +139,11 @@ public final class ScriptQueue implements AutoCloseable {
 
     private void start(Job job) {
         var command = new ArrayList<>(job.arguments);
-        command.set(0, directory.resolve(command.getFirst()).toString());
+        command.set(0, workingDirectory.resolve(command.getFirst()).toString());
         Process process;
         try {
             process = new ProcessBuilder(command)
-                    .directory(directory.toFile())
+                    .directory(workingDirectory.toFile())
                     .redirectInput(Path.of("/dev/null").toFile())
                     .redirectOutput(Redirect.INHERIT)
                     .redirectError(Redirect.INHERIT)
@@ -156,47 +156,48 @@ public final class ScriptQueue implements AutoCloseable {
         synchronized (this) {
             job.pid = process.pid();
         }
-        var timeout = timer.schedule(
+        var timeoutTask = scheduler.schedule(
                 () -> {
                     events.publish("-script-timeout", job.arguments.getFirst() + " " + process.pid());
                     process.destroyForcibly();
                 },
-                timing.runTimeMax().toNanos(),
+                timing.runTimeout().toNanos(),
                 TimeUnit.NANOSECONDS);
         var _ = process.onExit()
                 .thenRunAsync(
                         () -> {
-                            timeout.cancel(false);
+                            timeoutTask.cancel(false);
                             onJobExit(job, process.exitValue());
                             startDueJobs();
                         },
-                        timer);
+                        scheduler);
     }
 
     private void onJobExit(Job job, int exitCode) {
-        int signal = exitCode > EXIT_CODE_SIGNAL_BASE && exitCode <= EXIT_CODE_SIGNAL_BASE + SIGNAL_NUMBER_MAX
+        int signalNumber = exitCode > EXIT_CODE_SIGNAL_BASE && exitCode <= EXIT_CODE_SIGNAL_BASE + SIGNAL_NUMBER_MAX
                 ? exitCode - EXIT_CODE_SIGNAL_BASE
                 : 0;
         synchronized (this) {
-            if ((signal != 0 || exitCode == EXIT_CODE_RETRY) && job.runCount < ATTEMPTS_MAX) {
+            if ((signalNumber != 0 || exitCode == EXIT_CODE_RETRY) && job.runCount < ATTEMPTS_MAX) {
                 long delayNs = timing.firstRetryDelay().toNanos() << (job.runCount - 1);
                 job.isRunning = false;
                 job.pid = 0;
-                job.startNs = System.nanoTime() + delayNs;
-                var _ = timer.schedule(this::startDueJobs, delayNs, TimeUnit.NANOSECONDS);
+                job.startedOrDueAtNs = System.nanoTime() + delayNs;
+                var _ = scheduler.schedule(this::startDueJobs, delayNs, TimeUnit.NANOSECONDS);
                 return;
             }
             jobs.remove(job);
         }
         if (exitCode != 0) {
             events.publish(
-                    "-script-error", job.arguments.getFirst() + " " + signal + " " + (signal == 0 ? exitCode : 0));
+                    "-script-error",
+                    job.arguments.getFirst() + " " + signalNumber + " " + (signalNumber == 0 ? exitCode : 0));
         }
     }
 
     /// Drops the waiting scripts. Running ones continue, as in Redis.
     @Override
     public void close() {
-        timer.shutdownNow();
+        scheduler.shutdownNow();
     }
 }

@@ -18,31 +18,32 @@ final class Contradictions {
 
     static long count(ControlSnapshot state) {
         var map = state.getMap();
-        var monitored =
+        var monitoredShards =
                 state.getMonitoredList().stream().map(Monitored::getShard).toList();
         return countDuplicates(map.getShardsList().stream().flatMap(Contradictions::memberIds))
                 + countDuplicates(map.getShardsList().stream().map(ShardEntry::getName))
                 + countInvalidTransfers(map)
                 + countDuplicates(state.getSettingsList().stream().map(NamedSettings::getName))
-                + countDuplicates(monitored.stream().map(ShardEntry::getName))
-                + Stream.concat(monitored.stream(), map.getShardsList().stream())
+                + countDuplicates(monitoredShards.stream().map(ShardEntry::getName))
+                + Stream.concat(monitoredShards.stream(), map.getShardsList().stream())
                         .mapToLong(Contradictions::count)
                         .sum();
     }
 
     private static long count(ShardEntry shard) {
-        var leaving =
+        var leavingVoterIds =
                 shard.getLeavingList().stream().map(LeavingVoter::getNodeId).toList();
         return countDuplicates(memberIds(shard))
                 + countInvalidVoterMarks(shard, shard.getJoiningList())
-                + countInvalidVoterMarks(shard, leaving);
+                + countInvalidVoterMarks(shard, leavingVoterIds);
     }
 
     /// Each shard may be the source of one transfer.
     private static long countInvalidTransfers(ClusterMap map) {
-        var idle = map.getShardsList().stream().map(ShardEntry::getId).collect(Collectors.toCollection(HashSet::new));
+        var shardIdsWithoutTransfer =
+                map.getShardsList().stream().map(ShardEntry::getId).collect(Collectors.toCollection(HashSet::new));
         return map.getTransfersList().stream()
-                .filter(transfer -> !idle.remove(transfer.getSource()))
+                .filter(transfer -> !shardIdsWithoutTransfer.remove(transfer.getSource()))
                 .count();
     }
 
@@ -56,8 +57,10 @@ final class Contradictions {
     }
 
     /// A list may name each replica once.
-    private static long countInvalidVoterMarks(ShardEntry shard, List<String> marked) {
-        var unmarked = new HashSet<>(shard.getReplicasList());
-        return marked.stream().filter(id -> !unmarked.remove(id)).count();
+    private static long countInvalidVoterMarks(ShardEntry shard, List<String> markedNodeIds) {
+        var unmarkedReplicaIds = new HashSet<>(shard.getReplicasList());
+        return markedNodeIds.stream()
+                .filter(id -> !unmarkedReplicaIds.remove(id))
+                .count();
     }
 }

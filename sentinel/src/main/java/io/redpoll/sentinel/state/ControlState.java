@@ -40,21 +40,21 @@ public final class ControlState {
     private final Map<String, Shard> shardsByName;
     private final Map<String, Settings> settingsByName = new HashMap<>();
     private final Map<String, Shard> monitoredShardsByNodeId = new HashMap<>();
-    private final Set<String> hosts = new HashSet<>();
+    private final Set<String> nodeAndSentinelHosts = new HashSet<>();
 
     public ControlState(ControlSnapshot snapshot) {
         this.snapshot = snapshot;
         this.nodesById = indexById(snapshot.getMap().getNodesList());
         snapshot.getSettingsList().forEach(named -> settingsByName.put(named.getName(), named.getCurrent()));
-        this.shards = shardsOf(snapshot, nodesById, settingsByName);
+        this.shards = buildShards(snapshot, nodesById, settingsByName);
         this.shardsByName = HashMap.newHashMap(shards.size());
         shards.forEach(shard -> shardsByName.putIfAbsent(shard.name(), shard));
-        shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
+        shards.forEach(shard -> shard.nodes().forEach(node -> nodeAndSentinelHosts.add(node.getHost())));
         for (var shard : shards.subList(0, snapshot.getMonitoredCount())) {
             shard.nodes().forEach(node -> monitoredShardsByNodeId.merge(node.getId(), shard, PICK_MORE_COMPLETE_SHARD));
         }
         monitoredShardsByNodeId.remove("");
-        snapshot.getMap().getSentinelsList().forEach(sentinel -> hosts.add(sentinel.getHost()));
+        snapshot.getMap().getSentinelsList().forEach(sentinel -> nodeAndSentinelHosts.add(sentinel.getHost()));
     }
 
     public static ControlState empty() {
@@ -67,10 +67,10 @@ public final class ControlState {
     public Applied apply(ControlEntry entry) {
         requireSupported(entry);
         try {
-            var changed = new EntryApplier(snapshot).apply(entry);
-            var next = changed.equals(snapshot) ? this : new ControlState(changed);
+            var nextSnapshot = new EntryApplier(snapshot).apply(entry);
+            var nextState = nextSnapshot.equals(snapshot) ? this : new ControlState(nextSnapshot);
             return new Applied(
-                    next, ControlOutcome.newBuilder().setAccepted(true).build());
+                    nextState, ControlOutcome.newBuilder().setAccepted(true).build());
         } catch (ChangeRefusedException refusal) {
             return refusedResult(refusal.reason());
         } catch (RuntimeException contradiction) {
@@ -119,24 +119,24 @@ public final class ControlState {
     }
 
     /// Whether one of these masters is monitored here, too, under the same name.
-    public boolean monitorsAnyOf(List<Monitored> masters) {
-        return firstMonitoredOf(masters).isPresent();
+    public boolean monitorsAnyOf(List<Monitored> otherMasters) {
+        return firstMonitoredOf(otherMasters).isPresent();
     }
 
     /// This state's entry for one of these masters; empty if it monitors none of them.
     public Optional<Monitored> firstMonitoredOf(List<Monitored> masters) {
-        var byName = new HashMap<String, Monitored>();
-        masters.forEach(other -> byName.putIfAbsent(other.getShard().getName(), other));
+        var otherMastersByName = new HashMap<String, Monitored>();
+        masters.forEach(other -> otherMastersByName.putIfAbsent(other.getShard().getName(), other));
         return snapshot.getMonitoredList().stream()
                 .filter(own -> {
-                    var other = byName.get(own.getShard().getName());
+                    var other = otherMastersByName.get(own.getShard().getName());
                     return other != null && StateMerge.isSameMaster(own, other);
                 })
                 .findFirst();
     }
 
     /// The entries that add the monitored masters and the settings to another state.
-    public List<ControlEntry> toMergeEntries() {
+    public List<ControlEntry> toMergeLogEntries() {
         return new StateMerge(snapshot).toMergeEntries();
     }
 
@@ -146,7 +146,7 @@ public final class ControlState {
 
     /// Whether a sentinel or a node of a shard has this host.
     public boolean hasHost(String host) {
-        return hosts.contains(host);
+        return nodeAndSentinelHosts.contains(host);
     }
 
     /// The monitored masters, then the cluster's shards.
@@ -155,13 +155,13 @@ public final class ControlState {
     }
 
     /// The settings with this name; the defaults if there are none.
-    public Settings settings(String name) {
-        return settingsByName.getOrDefault(name, Settings.getDefaultInstance());
+    public Settings settingsOfShard(String shardName) {
+        return settingsByName.getOrDefault(shardName, Settings.getDefaultInstance());
     }
 
     /// The shard with this name.
-    public Optional<Shard> shard(String name) {
-        return Optional.ofNullable(shardsByName.get(name));
+    public Optional<Shard> shard(String shardName) {
+        return Optional.ofNullable(shardsByName.get(shardName));
     }
 
     /// The node of the cluster with this id.
@@ -170,11 +170,11 @@ public final class ControlState {
     }
 
     /// The shard that decides about a node, which may be monitored under several names.
-    public Optional<Shard> shardOf(String nodeId) {
+    public Optional<Shard> shardOfNode(String nodeId) {
         return shards.stream()
                 .filter(shard -> shard.master().getId().equals(nodeId))
                 .findFirst()
-                .map(shard -> aliasTarget(shard).orElse(shard))
+                .map(shard -> aliasedShard(shard).orElse(shard))
                 .or(() -> Optional.ofNullable(monitoredShardsByNodeId.get(nodeId)))
                 .or(() -> shards.stream()
                         .filter(shard -> shard.node(nodeId).isPresent())
@@ -182,57 +182,64 @@ public final class ControlState {
     }
 
     /// The shard that runs the elections for a monitored master; empty unless the given one is only an alias of it.
-    public Optional<Shard> aliasTarget(Shard shard) {
+    public Optional<Shard> aliasedShard(Shard shard) {
         return Optional.ofNullable(monitoredShardsByNodeId.get(shard.master().getId()))
                 .filter(target -> shard.isStandalone() && !target.name().equals(shard.name()))
-                .filter(target -> hasCurrentEntryOfMaster(target, shard));
+                .filter(target -> containsMasterOfAlias(target, shard));
     }
 
     /// A shard may still list a node that has moved to another address or master.
-    private static boolean hasCurrentEntryOfMaster(Shard target, Shard alias) {
+    private static boolean containsMasterOfAlias(Shard aliasedShard, Shard alias) {
         var master = alias.master();
-        return !alias.isUnrelatedShardId(target.entry().getReportedId())
-                && target.node(master.getId())
-                        .filter(node -> MonitoredChange.sameAddress(node, master))
+        return !alias.isUnrelatedShardId(aliasedShard.entry().getReportedId())
+                && aliasedShard
+                        .node(master.getId())
+                        .filter(node -> MonitoredChange.haveSameAddress(node, master))
                         .isPresent();
     }
 
     /// Whether neither a shard nor any settings have this name.
-    public boolean isUnknownName(String name) {
+    public boolean isUnknownShardName(String name) {
         return !name.equals(ALL_SHARDS_NAME)
                 && shard(name).isEmpty()
-                && settings(name).equals(Settings.getDefaultInstance());
+                && settingsOfShard(name).equals(Settings.getDefaultInstance());
     }
 
-    private static List<Shard> shardsOf(
-            ControlSnapshot snapshot, Map<String, NodeEntry> nodes, Map<String, Settings> settings) {
-        var everyShard = settings.getOrDefault(ALL_SHARDS_NAME, Settings.getDefaultInstance());
-        int sentinels = snapshot.getMap().getSentinelsCount();
+    private static List<Shard> buildShards(
+            ControlSnapshot snapshot, Map<String, NodeEntry> nodesById, Map<String, Settings> settingsByName) {
+        var allShardsSettings = settingsByName.getOrDefault(ALL_SHARDS_NAME, Settings.getDefaultInstance());
+        int sentinelCount = snapshot.getMap().getSentinelsCount();
         var shards = new ArrayList<Shard>();
         for (var monitored : snapshot.getMonitoredList()) {
-            var own = settings.getOrDefault(monitored.getShard().getName(), Settings.getDefaultInstance());
-            if (own.getCrashDetection() == Settings.Choice.DEFAULT) {
-                own = own.toBuilder()
-                        .setCrashDetection(everyShard.getCrashDetection())
+            var shardSettings =
+                    settingsByName.getOrDefault(monitored.getShard().getName(), Settings.getDefaultInstance());
+            if (shardSettings.getCrashDetection() == Settings.Choice.DEFAULT) {
+                shardSettings = shardSettings.toBuilder()
+                        .setCrashDetection(allShardsSettings.getCrashDetection())
                         .build();
             }
             shards.add(buildShard(
                     true,
                     monitored.getShard(),
                     indexById(monitored.getNodesList()),
-                    Directives.of(own, true, sentinels)));
+                    Directives.of(shardSettings, true, sentinelCount)));
         }
-        var byTimeout = new HashMap<Integer, Directives>();
+        var directivesByNodeTimeout = new HashMap<Integer, Directives>();
         for (var entry : snapshot.getMap().getShardsList()) {
-            int timeoutMs = nodes.getOrDefault(entry.getMaster(), NodeEntry.getDefaultInstance())
+            int timeoutMs = nodesById
+                    .getOrDefault(entry.getMaster(), NodeEntry.getDefaultInstance())
                     .getNodeTimeoutMs();
-            var own = settings.get(entry.getName());
-            var directives = own == null
-                    ? byTimeout.computeIfAbsent(
-                            timeoutMs, _ -> clusterShardDirectives(timeoutMs, everyShard, sentinels))
+            var shardSettings = settingsByName.get(entry.getName());
+            var directives = shardSettings == null
+                    ? directivesByNodeTimeout.computeIfAbsent(
+                            timeoutMs, _ -> clusterShardDirectives(timeoutMs, allShardsSettings, sentinelCount))
                     : clusterShardDirectives(
-                            timeoutMs, everyShard.toBuilder().mergeFrom(own).build(), sentinels);
-            shards.add(buildShard(false, entry, nodes, directives));
+                            timeoutMs,
+                            allShardsSettings.toBuilder()
+                                    .mergeFrom(shardSettings)
+                                    .build(),
+                            sentinelCount);
+            shards.add(buildShard(false, entry, nodesById, directives));
         }
         return List.copyOf(shards);
     }
@@ -243,11 +250,11 @@ public final class ControlState {
     }
 
     private static Shard buildShard(
-            boolean isStandalone, ShardEntry entry, Map<String, NodeEntry> nodes, Directives directives) {
+            boolean isStandalone, ShardEntry entry, Map<String, NodeEntry> nodesById, Directives directives) {
         var members = new NodeEntry[1 + entry.getReplicasCount()];
         for (int i = 0; i < members.length; i++) {
             var id = i == 0 ? entry.getMaster() : entry.getReplicas(i - 1);
-            members[i] = nodes.getOrDefault(id, NodeEntry.getDefaultInstance());
+            members[i] = nodesById.getOrDefault(id, NodeEntry.getDefaultInstance());
         }
         var withoutSlots = entry.toBuilder().clearSlots().clearMovedAway().build();
         return new Shard(isStandalone, withoutSlots, List.of(members), directives);

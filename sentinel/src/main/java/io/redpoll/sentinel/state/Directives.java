@@ -5,7 +5,7 @@ import io.redpoll.proto.rpc.Settings;
 /// The values of `sentinel <directive> <master> …` for one master, including defaults.
 ///
 /// @param quorum how many sentinels must consider the master to be down; 0 while the number of sentinels is unknown
-/// @param detectsCrashes whether a node counts as down as soon as its machine repeatedly refuses connections
+/// @param isCrashDetectionEnabled whether a node counts as down as soon as its machine repeatedly refuses connections
 public record Directives(
         int quorum,
         int downAfterMs,
@@ -13,7 +13,7 @@ public record Directives(
         int parallelSyncs,
         String authUser,
         String authPass,
-        boolean detectsCrashes) {
+        boolean isCrashDetectionEnabled) {
     /// Redis's defaults: a timeout of half a minute, and three minutes for a failover.
     private static final Directives STANDALONE_DEFAULTS = new Directives(0, 30_000, 180_000, 1, "", "", true);
 
@@ -32,7 +32,7 @@ public record Directives(
                 settings.getCrashDetection() != Settings.Choice.NO);
     }
 
-    private static int positiveOrDefault(int value, int otherwise) {
-        return value > 0 ? value : otherwise;
+    private static int positiveOrDefault(int value, int defaultValue) {
+        return value > 0 ? value : defaultValue;
     }
 }

@@ -41,23 +41,24 @@ import java.util.stream.Stream;
 
 /// Applies one entry to one snapshot. Everything here is deterministic; see [ControlState].
 final class EntryApplier {
-    private static final String NOT_EMPTY_ERROR = "To set a master the node must be empty and without assigned slots.";
+    private static final String MASTER_NOT_EMPTY_ERROR =
+            "To set a master the node must be empty and without assigned slots.";
 
     private final ControlSnapshot snapshotBefore;
 
     /// The new map. At the end it is compared with the old one, and gets a new version if it differs.
-    private final ClusterMap.Builder map;
+    private final ClusterMap.Builder clusterMap;
 
-    private final ControlSnapshot.Builder state;
+    private final ControlSnapshot.Builder nextSnapshot;
     private final ReplacedNodes replacedNodes;
     private final MonitoredChange monitoredChange;
 
     EntryApplier(ControlSnapshot snapshotBefore) {
         this.snapshotBefore = snapshotBefore;
-        this.state = snapshotBefore.toBuilder();
-        this.map = snapshotBefore.getMap().toBuilder();
-        this.replacedNodes = new ReplacedNodes(state, map);
-        this.monitoredChange = new MonitoredChange(state);
+        this.nextSnapshot = snapshotBefore.toBuilder();
+        this.clusterMap = snapshotBefore.getMap().toBuilder();
+        this.replacedNodes = new ReplacedNodes(nextSnapshot, clusterMap);
+        this.monitoredChange = new MonitoredChange(nextSnapshot);
     }
 
     /// @throws ChangeRefusedException if the state does not allow it
@@ -68,11 +69,12 @@ final class EntryApplier {
             case MARK -> setFailingFlags(entry.getMark());
             case LOCATE -> updateNodeAddress(entry.getLocate());
             case MONITOR ->
-                monitoredChange.monitor(
+                monitoredChange.startMonitoring(
                         entry.getMonitor(),
                         indexOfShard(entry.getMonitor().getName()).isPresent());
-            case UNMONITOR -> monitoredChange.unmonitor(entry.getUnmonitor().getName());
-            case CONFIGURE -> new SettingsChange(state).apply(entry.getConfigure());
+            case UNMONITOR ->
+                monitoredChange.stopMonitoring(entry.getUnmonitor().getName());
+            case CONFIGURE -> new SettingsChange(nextSnapshot).apply(entry.getConfigure());
             case LEARN -> monitoredChange.addOrUpdateNode(entry.getLearn());
             case UNLEARN -> monitoredChange.forgetReplicas(entry.getUnlearn().getShard());
             case JOIN -> addSentinel(entry.getJoin());
@@ -84,60 +86,62 @@ final class EntryApplier {
             case ADMIT -> admitNode(entry.getAdmit());
             case STRICT -> confirmStrictVoters(entry.getStrict());
             case IDENTIFY -> monitoredChange.setReportedShardId(entry.getIdentify());
-            case KEEP -> monitoredChange.setKeptEpoch(entry.getKeep());
-            case CANCEL_REMOVAL -> cancelRemoval(entry.getCancelRemoval());
+            case KEEP -> monitoredChange.setKeptDataEpoch(entry.getKeep());
+            case CANCEL_REMOVAL -> cancelVoterRemoval(entry.getCancelRemoval());
             case MERGE -> {
                 return new StateMerge(snapshotBefore).mergeWith(entry.getMerge());
             }
             case CHANGE_NOT_SET -> throw new ChangeRefusedException("an entry without a change");
         }
         cleanUpVoters();
-        new SlotTransferChange(map).cancelInvalidTransfers();
-        new SlotChange(map).cleanUpAfterMapChange();
-        if (!map.build().equals(snapshotBefore.getMap())) {
+        new SlotTransferChange(clusterMap).cancelInvalidTransfers();
+        new SlotChange(clusterMap).cleanUpAfterMapChange();
+        if (!clusterMap.build().equals(snapshotBefore.getMap())) {
             // As long as there is no cluster, nodes need not know about changes of the sentinels.
-            if (map.getNodesCount() > 0 || snapshotBefore.getMap().getNodesCount() > 0) {
-                map.setVersion(Math.max(snapshotBefore.getMap().getVersion(), map.getVersion()) + 1);
+            if (clusterMap.getNodesCount() > 0 || snapshotBefore.getMap().getNodesCount() > 0) {
+                clusterMap.setVersion(Math.max(snapshotBefore.getMap().getVersion(), clusterMap.getVersion()) + 1);
             }
-            state.setMap(map);
+            nextSnapshot.setMap(clusterMap);
         }
-        return state.build();
+        return nextSnapshot.build();
     }
 
     private void cleanUpVoters() {
-        var former = Stream.concat(
+        var previousShardsByName = Stream.concat(
                         snapshotBefore.getMonitoredList().stream().map(Monitored::getShard),
                         snapshotBefore.getMap().getShardsList().stream())
                 .collect(Collectors.toMap(ShardEntry::getName, shard -> shard, (first, _) -> first));
-        for (var monitored : state.getMonitoredBuilderList()) {
-            cleanUpVoters(former, monitored.getShard()).ifPresent(monitored::setShard);
+        for (var monitored : nextSnapshot.getMonitoredBuilderList()) {
+            cleanUpVoters(previousShardsByName, monitored.getShard()).ifPresent(monitored::setShard);
         }
-        for (int i = 0; i < map.getShardsCount(); i++) {
+        for (int i = 0; i < clusterMap.getShardsCount(); i++) {
             int index = i;
-            cleanUpVoters(former, map.getShards(i)).ifPresent(shard -> map.setShards(index, shard));
+            cleanUpVoters(previousShardsByName, clusterMap.getShards(i))
+                    .ifPresent(shard -> clusterMap.setShards(index, shard));
         }
     }
 
     /// Returns empty for a shard that is new or unchanged. In a large cluster, copying all shards would be slow.
-    private static Optional<ShardEntry> cleanUpVoters(Map<String, ShardEntry> former, ShardEntry shard) {
-        var formerShard = former.get(shard.getName());
+    private static Optional<ShardEntry> cleanUpVoters(Map<String, ShardEntry> previousShardsByName, ShardEntry shard) {
+        var formerShard = previousShardsByName.get(shard.getName());
         if (formerShard == null || formerShard.equals(shard)) {
             return Optional.empty();
         }
         var cleaned = shard.toBuilder();
-        new VoterChange(cleaned).finishShardChange(formerShard);
+        new VoterChange(cleaned).reconcileVotersAfterChange(formerShard);
         return Optional.of(cleaned.build());
     }
 
     /// The monitored masters, then the cluster's shards.
-    private Stream<ShardEntry.Builder> shards() {
+    private Stream<ShardEntry.Builder> allShardBuilders() {
         return Stream.concat(
-                state.getMonitoredBuilderList().stream().map(Monitored.Builder::getShardBuilder),
-                map.getShardsBuilderList().stream());
+                nextSnapshot.getMonitoredBuilderList().stream().map(Monitored.Builder::getShardBuilder),
+                clusterMap.getShardsBuilderList().stream());
     }
 
     private ShardEntry.Builder requireShard(String name) {
-        return shards().filter(shard -> shard.getName().equals(name))
+        return allShardBuilders()
+                .filter(shard -> shard.getName().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new ChangeRefusedException("no shard is called " + name));
     }
@@ -147,110 +151,111 @@ final class EntryApplier {
             case CREATE -> createCluster(proposal.getCreate());
             case MEET -> meetNode(proposal.getMeet());
             case ASSIGN -> assignSlots(proposal.getAssign());
-            case REPLICATE -> replicate(proposal.getReplicate());
+            case REPLICATE -> makeReplica(proposal.getReplicate());
             case FORGET -> forgetNode(proposal.getForget().getNodeId());
             case USERS -> changeUsers(proposal.getUsers());
-            case SET_SLOT -> new SlotChange(map).apply(proposal.getSetSlot());
-            case TRANSFER -> new SlotTransferChange(map).apply(proposal.getTransfer());
-            case ADOPT -> new AdoptedMap(proposal.getAdopt().getMap()).copyTo(map);
+            case SET_SLOT -> new SlotChange(clusterMap).apply(proposal.getSetSlot());
+            case TRANSFER -> new SlotTransferChange(clusterMap).apply(proposal.getTransfer());
+            case ADOPT -> new AdoptedMap(proposal.getAdopt().getMap()).copyTo(clusterMap);
             case CHANGE_NOT_SET -> throw new ChangeRefusedException("a proposal without a change");
         }
     }
 
     private void changeUsers(ChangeUsers change) {
-        long version = map.getUsers().getVersion();
-        if (map.getNodesCount() == 0) {
+        long usersVersion = clusterMap.getUsers().getVersion();
+        if (clusterMap.getNodesCount() == 0) {
             throw new ChangeRefusedException("there is no cluster yet");
         }
-        if (version != change.getAfter()) {
+        if (usersVersion != change.getAfter()) {
             throw new ChangeRefusedException("the users have changed, try again");
         }
         if (change.getUsersCount() > 0) {
-            map.setUsers(ClusterUsers.newBuilder()
-                    .setVersion(version + 1)
+            clusterMap.setUsers(ClusterUsers.newBuilder()
+                    .setVersion(usersVersion + 1)
                     .addAllUsers(change.getUsersList())
                     .putAllLastRules(change.getLastRulesMap()));
         }
     }
 
-    private void createCluster(CreateCluster create) {
-        if (map.getNodesCount() > 0) {
-            throw new ChangeRefusedException("there is a cluster of " + map.getNodesCount() + " nodes already");
+    private void createCluster(CreateCluster request) {
+        if (clusterMap.getNodesCount() > 0) {
+            throw new ChangeRefusedException("there is a cluster of " + clusterMap.getNodesCount() + " nodes already");
         }
-        if (create.getShardsCount() == 0) {
+        if (request.getShardsCount() == 0) {
             throw new ChangeRefusedException("a cluster needs a shard");
         }
-        var taken = new BitSet();
-        for (var shard : create.getShardsList()) {
+        var assignedSlots = new BitSet();
+        for (var shard : request.getShardsList()) {
             var slots = SlotSets.toCheckedBitSet(shard.getSlotsList());
-            if (taken.intersects(slots)) {
-                slots.and(taken);
+            if (assignedSlots.intersects(slots)) {
+                slots.and(assignedSlots);
                 throw new ChangeRefusedException("Slot " + slots.nextSetBit(0) + " specified multiple times");
             }
-            taken.or(slots);
-            var created = newShard(shard.getMaster()).addAllSlots(SlotRanges.fromBitSet(slots));
+            assignedSlots.or(slots);
+            var createdShard = addMasterAndBuildShard(shard.getMaster()).addAllSlots(SlotRanges.fromBitSet(slots));
             for (var replica : shard.getReplicasList()) {
                 addNode(replica);
-                created.addReplicas(replica.getId());
+                createdShard.addReplicas(replica.getId());
             }
-            map.addShards(created);
+            clusterMap.addShards(createdShard);
         }
     }
 
-    private void meetNode(AddNode add) {
-        var node = add.getNode();
+    private void meetNode(AddNode request) {
+        var node = request.getNode();
         if (indexOfNode(node.getId()) >= 0) {
             updateNodeAddress(Locate.newBuilder().setNode(node).build());
             return;
         }
-        boolean mayReturn = !add.hasShard() && !add.getFormerShardId().isEmpty();
-        for (var former : map.getShardsBuilderList()) {
-            if (mayReturn && former.getId().equals(add.getFormerShardId())) {
+        boolean mayRejoinFormerShard =
+                !request.hasShard() && !request.getFormerShardId().isEmpty();
+        for (var former : clusterMap.getShardsBuilderList()) {
+            if (mayRejoinFormerShard && former.getId().equals(request.getFormerShardId())) {
                 addNode(node);
                 former.addReplicas(node.getId());
                 return;
             }
         }
-        var shard = newShard(node);
-        if (add.hasShard()) {
-            var slots = SlotSets.toCheckedBitSet(add.getShard().getSlotsList());
+        var shard = addMasterAndBuildShard(node);
+        if (request.hasShard()) {
+            var slots = SlotSets.toCheckedBitSet(request.getShard().getSlotsList());
             requireFreeSlots(slots);
-            shard.setId(requireId(add.getShard().getId())).addAllSlots(SlotRanges.fromBitSet(slots));
+            shard.setId(requireValidId(request.getShard().getId())).addAllSlots(SlotRanges.fromBitSet(slots));
         }
-        map.addShards(shard);
+        clusterMap.addShards(shard);
     }
 
     private void requireFreeSlots(BitSet slots) {
-        for (var shard : map.getShardsList()) {
-            var busy = SlotSets.toCheckedBitSet(shard.getSlotsList());
-            busy.and(slots);
-            if (!busy.isEmpty()) {
-                throw new ChangeRefusedException("Slot " + busy.nextSetBit(0) + " is already busy");
+        for (var shard : clusterMap.getShardsList()) {
+            var alreadyAssignedSlots = SlotSets.toCheckedBitSet(shard.getSlotsList());
+            alreadyAssignedSlots.and(slots);
+            if (!alreadyAssignedSlots.isEmpty()) {
+                throw new ChangeRefusedException("Slot " + alreadyAssignedSlots.nextSetBit(0) + " is already busy");
             }
         }
     }
 
     /// Adds the node and creates a shard for it, which is not in the map yet.
-    private ShardEntry.Builder newShard(NodeEntry master) {
+    private ShardEntry.Builder addMasterAndBuildShard(NodeEntry master) {
         addNode(master);
-        int number = 1
-                + map.getShardsList().stream()
+        int newShardNumber = 1
+                + clusterMap.getShardsList().stream()
                         .mapToInt(shard -> shardNumber(shard.getName()))
                         .max()
                         .orElse(0);
-        var monitored = state.getMonitoredList().stream()
+        var monitoredNames = nextSnapshot.getMonitoredList().stream()
                 .map(each -> each.getShard().getName())
                 .collect(Collectors.toSet());
-        while (monitored.contains("shard-" + number)) {
-            number++;
+        while (monitoredNames.contains("shard-" + newShardNumber)) {
+            newShardNumber++;
         }
         return ShardEntry.newBuilder()
-                .setId(shardIdFromSeed(master.getId() + ":" + number + ":" + map.getVersion()))
-                .setName("shard-" + number)
+                .setId(shardIdFromSeed(master.getId() + ":" + newShardNumber + ":" + clusterMap.getVersion()))
+                .setName("shard-" + newShardNumber)
                 .setMaster(master.getId());
     }
 
-    private static String requireId(String id) {
+    private static String requireValidId(String id) {
         if (!id.matches("[0-9a-f]{40}")) {
             throw new ChangeRefusedException("'" + id + "' is not an id");
         }
@@ -258,12 +263,12 @@ final class EntryApplier {
     }
 
     private void addNode(NodeEntry node) {
-        requireId(node.getId());
+        requireValidId(node.getId());
         requireAddress(node);
         if (indexOfNode(node.getId()) >= 0) {
             throw new ChangeRefusedException("node " + node.getId() + " is named twice");
         }
-        map.addNodes(node.toBuilder().setFailing(false));
+        clusterMap.addNodes(node.toBuilder().setFailing(false));
     }
 
     private static void requireAddress(NodeEntry node) {
@@ -273,252 +278,262 @@ final class EntryApplier {
     }
 
     private void admitNode(NodeEntry node) {
-        if (!replacedNodes.tryAdmit(node)) {
-            joinNamedShard(node);
+        if (!replacedNodes.tryReplaceOrReadmit(node)) {
+            joinShardDeclaredByNode(node);
         }
     }
 
     /// Adds a new node to the shard of the nodes with the same `cluster-shard`. The first one becomes the master
     /// of a new shard without slots.
-    private void joinNamedShard(NodeEntry node) {
+    private void joinShardDeclaredByNode(NodeEntry node) {
         if (!node.hasShard()) {
             throw new ChangeRefusedException("node " + node.getId() + " does not belong to this cluster");
         }
-        var others = map.getNodesList().stream()
+        var sameShardNodeIds = clusterMap.getNodesList().stream()
                 .filter(other -> other.hasShard() && other.getShard() == node.getShard())
                 .map(NodeEntry::getId)
                 .collect(Collectors.toSet());
-        for (var shard : map.getShardsBuilderList()) {
-            if (others.contains(shard.getMaster())) {
+        for (var shard : clusterMap.getShardsBuilderList()) {
+            if (sameShardNodeIds.contains(shard.getMaster())) {
                 addNode(node);
                 shard.addReplicas(node.getId());
                 return;
             }
         }
-        map.addShards(newShard(node));
+        clusterMap.addShards(addMasterAndBuildShard(node));
     }
 
-    private void assignSlots(AssignSlots assign) {
-        int index = shardIndexOfMaster(assign.getNodeId());
-        var slots = SlotSets.toCheckedBitSet(assign.getSlotsList());
-        var own = SlotSets.toCheckedBitSet(map.getShards(index).getSlotsList());
-        if (assign.getRemove()) {
-            var missing = (BitSet) slots.clone();
-            missing.andNot(own);
-            if (!missing.isEmpty()) {
-                throw new ChangeRefusedException("Slot " + missing.nextSetBit(0) + " is already unassigned");
+    private void assignSlots(AssignSlots request) {
+        int index = shardIndexOfMaster(request.getNodeId());
+        var slots = SlotSets.toCheckedBitSet(request.getSlotsList());
+        var ownedSlots = SlotSets.toCheckedBitSet(clusterMap.getShards(index).getSlotsList());
+        if (request.getRemove()) {
+            var unownedSlots = (BitSet) slots.clone();
+            unownedSlots.andNot(ownedSlots);
+            if (!unownedSlots.isEmpty()) {
+                throw new ChangeRefusedException("Slot " + unownedSlots.nextSetBit(0) + " is already unassigned");
             }
-            own.andNot(slots);
+            ownedSlots.andNot(slots);
         } else {
             requireFreeSlots(slots);
-            own.or(slots);
+            ownedSlots.or(slots);
         }
-        setSlots(index, SlotRanges.fromBitSet(own));
+        setSlots(index, SlotRanges.fromBitSet(ownedSlots));
     }
 
-    private void setSlots(int shard, List<SlotRange> ranges) {
-        map.setShards(shard, map.getShards(shard).toBuilder().clearSlots().addAllSlots(ranges));
+    private void setSlots(int shardIndex, List<SlotRange> ranges) {
+        clusterMap.setShards(
+                shardIndex,
+                clusterMap.getShards(shardIndex).toBuilder().clearSlots().addAllSlots(ranges));
     }
 
-    private void replicate(Replicate replicate) {
-        String node = replicate.getNodeId();
-        if (node.equals(replicate.getMasterId())) {
+    private void makeReplica(Replicate replicate) {
+        String nodeId = replicate.getNodeId();
+        if (nodeId.equals(replicate.getMasterId())) {
             throw new ChangeRefusedException("Can't replicate myself");
         }
-        var target = map.getShardsBuilder(shardIndexOfMaster(replicate.getMasterId()));
-        if (target.getReplicasList().contains(node)) {
-            new VoterChange(target).cancelRemoval(List.of(node));
-        } else if (requestNodeRemoval(node, target.getId())) {
+        var targetShard = clusterMap.getShardsBuilder(shardIndexOfMaster(replicate.getMasterId()));
+        if (targetShard.getReplicasList().contains(nodeId)) {
+            new VoterChange(targetShard).cancelRemoval(List.of(nodeId));
+        } else if (allowOrDeferNodeRemoval(nodeId, targetShard.getId())) {
             // A master that is receiving slots may have got a key since it checked that it is empty.
-            if (shardWithDataOf(node)
-                    .filter(own -> own.getMaster().equals(node))
+            if (dataHoldingShardOfNode(nodeId)
+                    .filter(own -> own.getMaster().equals(nodeId))
                     .isPresent()) {
-                throw new ChangeRefusedException(NOT_EMPTY_ERROR);
+                throw new ChangeRefusedException(MASTER_NOT_EMPTY_ERROR);
             }
-            leaveShard(node, NOT_EMPTY_ERROR);
-            map.getShardsBuilder(shardIndexOfMaster(replicate.getMasterId())).addReplicas(node);
+            leaveShard(nodeId, MASTER_NOT_EMPTY_ERROR);
+            clusterMap
+                    .getShardsBuilder(shardIndexOfMaster(replicate.getMasterId()))
+                    .addReplicas(nodeId);
         }
     }
 
-    private void forgetNode(String node) {
-        replacedNodes.forgetReplacedNode(node);
-        if (!requestNodeRemoval(node, "")) {
+    private void forgetNode(String nodeId) {
+        replacedNodes.forgetReplacedNode(nodeId);
+        if (!allowOrDeferNodeRemoval(nodeId, "")) {
             return;
         }
-        if (isDown(node)) {
-            replaceMasterInMap(node);
+        if (isMarkedFailing(nodeId)) {
+            replaceMasterInMap(nodeId);
         }
-        leaveShard(node, "Can't forget a master that has slots or replicas");
-        map.removeNodes(indexOfNode(node));
+        leaveShard(nodeId, "Can't forget a master that has slots or replicas");
+        clusterMap.removeNodes(indexOfNode(nodeId));
     }
 
     /// Checks whether a node may leave its shard. A voter in strict mode is only marked as leaving.
     ///
     /// @param nextShardId see [LeavingVoter]
     /// @return whether the node can leave at once
-    private boolean requestNodeRemoval(String node, String nextShardId) {
-        var shard = shardWithDataOf(node).orElse(null);
+    private boolean allowOrDeferNodeRemoval(String nodeId, String nextShardId) {
+        var shard = dataHoldingShardOfNode(nodeId).orElse(null);
         if (shard == null) {
             return true;
         }
-        if (isDown(shard.getMaster()) && shard.getStrictReplicas() > 0) {
+        if (isMarkedFailing(shard.getMaster()) && shard.getStrictReplicas() > 0) {
             throw new ChangeRefusedException("replication-mode strict: the master of " + shard.getName()
                     + " is down, and without this node acknowledged writes could be lost;"
                     + " cluster-cli failover --force NODE accepts that");
         }
-        if (isDown(shard.getMaster()) && !isDown(node)) {
+        if (isMarkedFailing(shard.getMaster()) && !isMarkedFailing(nodeId)) {
             throw new ChangeRefusedException("the master of " + shard.getName()
                     + " is down, and this node may have the only copy of its data. Try again when the shard has a"
                     + " master");
         }
-        var voters = new VoterChange(shard);
-        if (!voters.isVoter(node)) {
+        var voterChange = new VoterChange(shard);
+        if (!voterChange.isVoter(nodeId)) {
             return true;
         }
-        voters.requestRemoval(node, nextShardId, this::isDown);
+        voterChange.requestRemoval(nodeId, nextShardId, this::isMarkedFailing);
         return false;
     }
 
     /// The shard of a node, if it has slots or is receiving some.
-    private Optional<ShardEntry.Builder> shardWithDataOf(String node) {
-        return map.getShardsBuilderList().stream()
-                .filter(shard -> shard.getMaster().equals(node)
-                        || shard.getReplicasList().contains(node))
+    private Optional<ShardEntry.Builder> dataHoldingShardOfNode(String nodeId) {
+        return clusterMap.getShardsBuilderList().stream()
+                .filter(shard -> shard.getMaster().equals(nodeId)
+                        || shard.getReplicasList().contains(nodeId))
                 .filter(shard -> shard.getSlotsCount() > 0
-                        || map.getMovesList().stream()
+                        || clusterMap.getMovesList().stream()
                                 .anyMatch(move -> move.getTarget().equals(shard.getId()))
-                        || map.getTransfersList().stream()
+                        || clusterMap.getTransfersList().stream()
                                 .anyMatch(transfer -> transfer.getTarget().equals(shard.getId())))
                 .findFirst();
     }
 
-    private boolean isDown(String node) {
-        return map.getNodes(requireNodeIndex(node)).getFailing();
+    private boolean isMarkedFailing(String nodeId) {
+        return clusterMap.getNodes(requireNodeIndex(nodeId)).getFailing();
     }
 
-    private void cancelRemoval(CancelRemoval cancel) {
-        var shard = requireShard(cancel.getShard());
-        if (!new VoterChange(shard).hasAnyNodeOf(cancel.getNodeIdsList())) {
+    private void cancelVoterRemoval(CancelRemoval request) {
+        var shard = requireShard(request.getShard());
+        if (!new VoterChange(shard).hasAnyNodeOf(request.getNodeIdsList())) {
             throw new ChangeRefusedException("the nodes have left " + shard.getName());
         }
-        new VoterChange(shard).cancelRemoval(cancel.getNodeIdsList());
+        new VoterChange(shard).cancelRemoval(request.getNodeIdsList());
     }
 
     /// If the node is a master, replaces it in the map by one of its running replicas. The following election decides
     /// which node is the master, and no longer waits for the former master.
-    private void replaceMasterInMap(String node) {
-        for (var shard : map.getShardsBuilderList()) {
-            var successor =
-                    shard.getReplicasList().stream().filter(id -> !isDown(id)).findFirst();
-            if (shard.getMaster().equals(node) && successor.isPresent()) {
-                var left = replicasWithout(shard.build(), successor.get());
-                shard.setMaster(successor.get())
+    private void replaceMasterInMap(String masterId) {
+        for (var shard : clusterMap.getShardsBuilderList()) {
+            var successorId = shard.getReplicasList().stream()
+                    .filter(id -> !isMarkedFailing(id))
+                    .findFirst();
+            if (shard.getMaster().equals(masterId) && successorId.isPresent()) {
+                var remainingReplicaIds = replicasWithout(shard.build(), successorId.get());
+                shard.setMaster(successorId.get())
                         .clearReplicas()
-                        .addAllReplicas(left)
-                        .addReplicas(node);
+                        .addAllReplicas(remainingReplicaIds)
+                        .addReplicas(masterId);
                 return;
             }
         }
     }
 
     /// Removes a node from its shard, and the shard from the map if it was the last node.
-    private void leaveShard(String node, String refusalIfInUse) {
-        requireNodeIndex(node);
-        for (int i = 0; i < map.getShardsCount(); i++) {
-            var shard = map.getShards(i);
-            if (shard.getMaster().equals(node)) {
+    private void leaveShard(String nodeId, String refusalIfInUse) {
+        requireNodeIndex(nodeId);
+        for (int i = 0; i < clusterMap.getShardsCount(); i++) {
+            var shard = clusterMap.getShards(i);
+            if (shard.getMaster().equals(nodeId)) {
                 if (shard.getSlotsCount() > 0 || shard.getReplicasCount() > 0) {
                     throw new ChangeRefusedException(refusalIfInUse);
                 }
-                map.removeShards(i);
+                clusterMap.removeShards(i);
                 return;
             }
-            if (shard.getReplicasList().contains(node)) {
-                map.setShards(i, shard.toBuilder().clearReplicas().addAllReplicas(replicasWithout(shard, node)));
+            if (shard.getReplicasList().contains(nodeId)) {
+                clusterMap.setShards(
+                        i, shard.toBuilder().clearReplicas().addAllReplicas(replicasWithout(shard, nodeId)));
                 return;
             }
         }
     }
 
-    private void appointMaster(Appoint appoint) {
-        int monitored = monitoredChange.indexOf(appoint.getShard());
-        if (monitored >= 0) {
-            var shard = withAppointedMaster(state.getMonitored(monitored).getShard(), appoint);
-            state.setMonitored(
-                    monitored, state.getMonitored(monitored).toBuilder().setShard(shard));
+    private void appointMaster(Appoint appointment) {
+        int monitoredIndex = monitoredChange.indexOf(appointment.getShard());
+        if (monitoredIndex >= 0) {
+            var shard = withAppointedMaster(
+                    nextSnapshot.getMonitored(monitoredIndex).getShard(), appointment);
+            nextSnapshot.setMonitored(
+                    monitoredIndex,
+                    nextSnapshot.getMonitored(monitoredIndex).toBuilder().setShard(shard));
             return;
         }
-        int index = indexOfShard(appoint.getShard())
-                .orElseThrow(() -> new ChangeRefusedException("no shard is called " + appoint.getShard()));
-        String formerMaster = map.getShards(index).getMaster();
-        map.setShards(index, withAppointedMaster(map.getShards(index), appoint));
-        if (!formerMaster.equals(appoint.getMaster())) {
+        int index = indexOfShard(appointment.getShard())
+                .orElseThrow(() -> new ChangeRefusedException("no shard is called " + appointment.getShard()));
+        String formerMaster = clusterMap.getShards(index).getMaster();
+        clusterMap.setShards(index, withAppointedMaster(clusterMap.getShards(index), appointment));
+        if (!formerMaster.equals(appointment.getMaster())) {
             replacedNodes.removeIfReplaced(formerMaster);
         }
     }
 
-    private void confirmStrictVoters(StrictReplicas strict) {
-        var voters = new VoterChange(requireShard(strict.getShard()));
-        int monitored = monitoredChange.indexOf(strict.getShard());
-        for (var left : voters.applyMasterReport(strict)) {
-            if (monitored >= 0) {
-                MonitoredChange.removeReplica(state.getMonitoredBuilder(monitored), left.getNodeId());
-            } else if (left.getNextShardId().isEmpty()) {
-                replacedNodes.removeReplica(left.getNodeId());
-            } else if (!voters.staysInShard(left)) {
-                moveReplica(left, voters.shard());
+    private void confirmStrictVoters(StrictReplicas masterReport) {
+        var voterChange = new VoterChange(requireShard(masterReport.getShard()));
+        int monitoredIndex = monitoredChange.indexOf(masterReport.getShard());
+        for (var departedVoter : voterChange.applyMasterReport(masterReport)) {
+            if (monitoredIndex >= 0) {
+                MonitoredChange.removeReplica(
+                        nextSnapshot.getMonitoredBuilder(monitoredIndex), departedVoter.getNodeId());
+            } else if (departedVoter.getNextShardId().isEmpty()) {
+                replacedNodes.removeReplica(departedVoter.getNodeId());
+            } else if (!voterChange.staysInShard(departedVoter)) {
+                moveReplica(departedVoter, voterChange.shard());
             }
         }
     }
 
     /// Moves a former voter to its next shard. It stays where it is if that shard no longer exists.
-    private void moveReplica(LeavingVoter left, ShardEntry.Builder from) {
-        if (!from.getReplicasList().contains(left.getNodeId())) {
+    private void moveReplica(LeavingVoter departedVoter, ShardEntry.Builder sourceShard) {
+        if (!sourceShard.getReplicasList().contains(departedVoter.getNodeId())) {
             return; // an adopted map may have the same mark many times
         }
-        for (var target : map.getShardsBuilderList()) {
-            if (target.getId().equals(left.getNextShardId())) {
-                var others = replicasWithout(from.build(), left.getNodeId());
-                from.clearReplicas().addAllReplicas(others);
-                target.addReplicas(left.getNodeId());
+        for (var target : clusterMap.getShardsBuilderList()) {
+            if (target.getId().equals(departedVoter.getNextShardId())) {
+                var remainingReplicaIds = replicasWithout(sourceShard.build(), departedVoter.getNodeId());
+                sourceShard.clearReplicas().addAllReplicas(remainingReplicaIds);
+                target.addReplicas(departedVoter.getNodeId());
                 return;
             }
         }
     }
 
-    private static ShardEntry withAppointedMaster(ShardEntry shard, Appoint appoint) {
-        if (shard.getEpoch() != appoint.getAfter()) {
+    private static ShardEntry withAppointedMaster(ShardEntry shard, Appoint appointment) {
+        if (shard.getEpoch() != appointment.getAfter()) {
             throw new ChangeRefusedException("epoch " + shard.getEpoch()
-                    + " has begun meanwhile; the election started in epoch " + appoint.getAfter());
+                    + " has begun meanwhile; the election started in epoch " + appointment.getAfter());
         }
-        if (appoint.getEpoch() <= shard.getEpoch()) {
+        if (appointment.getEpoch() <= shard.getEpoch()) {
             throw new ChangeRefusedException(
-                    "epoch " + appoint.getEpoch() + " is not newer than epoch " + shard.getEpoch());
+                    "epoch " + appointment.getEpoch() + " is not newer than epoch " + shard.getEpoch());
         }
-        String master = appoint.getMaster();
-        var next = shard.toBuilder().setEpoch(appoint.getEpoch());
+        String newMasterId = appointment.getMaster();
+        var updatedShard = shard.toBuilder().setEpoch(appointment.getEpoch());
         if (shard.getStrictReplicas() > 0) {
-            new VoterChange(next).requireVotersVersion(appoint.getVotersVersion());
+            new VoterChange(updatedShard).requireVotersVersion(appointment.getVotersVersion());
         }
-        if (master.equals(shard.getMaster())) {
-            return next.build();
+        if (newMasterId.equals(shard.getMaster())) {
+            return updatedShard.build();
         }
-        if (!shard.getReplicasList().contains(master)) {
-            throw new ChangeRefusedException("node " + master + " is not of " + shard.getName());
+        if (!shard.getReplicasList().contains(newMasterId)) {
+            throw new ChangeRefusedException("node " + newMasterId + " is not of " + shard.getName());
         }
-        return next.setMaster(master)
+        return updatedShard
+                .setMaster(newMasterId)
                 .clearReplicas()
-                .addAllReplicas(replicasWithout(shard, master))
+                .addAllReplicas(replicasWithout(shard, newMasterId))
                 .addReplicas(shard.getMaster())
                 .build();
     }
 
     private void requireCurrentEpoch(Installed installed) {
-        int monitored = monitoredChange.indexOf(installed.getShard());
-        long epoch = monitored >= 0
-                ? state.getMonitored(monitored).getShard().getEpoch()
+        int monitoredIndex = monitoredChange.indexOf(installed.getShard());
+        long epoch = monitoredIndex >= 0
+                ? nextSnapshot.getMonitored(monitoredIndex).getShard().getEpoch()
                 : indexOfShard(installed.getShard()).stream()
-                        .mapToLong(index -> map.getShards(index).getEpoch())
+                        .mapToLong(index -> clusterMap.getShards(index).getEpoch())
                         .findFirst()
                         .orElse(-1);
         if (epoch != installed.getEpoch()) {
@@ -527,51 +542,52 @@ final class EntryApplier {
         }
     }
 
-    static List<String> replicasWithout(ShardEntry shard, String replica) {
+    static List<String> replicasWithout(ShardEntry shard, String excludedReplicaId) {
         return shard.getReplicasList().stream()
-                .filter(id -> !id.equals(replica))
+                .filter(id -> !id.equals(excludedReplicaId))
                 .toList();
     }
 
     private void setFailingFlags(MarkNode mark) {
-        var ids = new LinkedHashSet<>(List.of(mark.getNodeId()));
-        ids.addAll(mark.getMoreNodeIdsList());
-        for (int i = 0; i < map.getNodesCount(); i++) {
-            if (ids.remove(map.getNodes(i).getId())) {
-                map.setNodes(i, map.getNodes(i).toBuilder().setFailing(mark.getFailing()));
+        var unmarkedNodeIds = new LinkedHashSet<>(List.of(mark.getNodeId()));
+        unmarkedNodeIds.addAll(mark.getMoreNodeIdsList());
+        for (int i = 0; i < clusterMap.getNodesCount(); i++) {
+            if (unmarkedNodeIds.remove(clusterMap.getNodes(i).getId())) {
+                clusterMap.setNodes(i, clusterMap.getNodes(i).toBuilder().setFailing(mark.getFailing()));
             }
         }
-        ids.forEach(this::requireNodeIndex);
+        unmarkedNodeIds.forEach(this::requireNodeIndex);
     }
 
-    private void updateNodeAddress(Locate locate) {
-        var node = locate.getNode();
+    private void updateNodeAddress(Locate addressUpdate) {
+        var node = addressUpdate.getNode();
         requireAddress(node);
         if (monitoredChange.tryUpdateAddress(node)) {
             return;
         }
         int index = requireNodeIndex(node.getId());
         replacedNodes.cancelReplacement(node.getId());
-        map.setNodes(index, node.toBuilder().setFailing(map.getNodes(index).getFailing()));
+        clusterMap.setNodes(
+                index, node.toBuilder().setFailing(clusterMap.getNodes(index).getFailing()));
     }
 
     /// Adds a sentinel. If it has a new id or a new address, its old entry is replaced.
     private void addSentinel(SentinelEntry sentinel) {
-        var others = map.getSentinelsList().stream()
+        var otherSentinels = clusterMap.getSentinelsList().stream()
                 .filter(other -> !other.getId().equals(sentinel.getId())
                         && !(other.getHost().equals(sentinel.getHost()) && other.getPort() == sentinel.getPort()))
                 .toList();
-        var all = new ArrayList<>(others);
-        all.add(sentinel);
-        all.sort((a, b) -> a.getId().compareTo(b.getId()));
-        map.clearSentinels().addAllSentinels(all);
+        var allSentinels = new ArrayList<>(otherSentinels);
+        allSentinels.add(sentinel);
+        allSentinels.sort((a, b) -> a.getId().compareTo(b.getId()));
+        clusterMap.clearSentinels().addAllSentinels(allSentinels);
     }
 
     private void removeSentinel(String id) {
-        var left = map.getSentinelsList().stream()
+        var remainingSentinels = clusterMap.getSentinelsList().stream()
                 .filter(other -> !other.getId().equals(id))
                 .toList();
-        map.clearSentinels().addAllSentinels(left);
+        clusterMap.clearSentinels().addAllSentinels(remainingSentinels);
     }
 
     private int requireNodeIndex(String id) {
@@ -583,25 +599,25 @@ final class EntryApplier {
     }
 
     private int indexOfNode(String id) {
-        for (int i = 0; i < map.getNodesCount(); i++) {
-            if (map.getNodes(i).getId().equals(id)) {
+        for (int i = 0; i < clusterMap.getNodesCount(); i++) {
+            if (clusterMap.getNodes(i).getId().equals(id)) {
                 return i;
             }
         }
         return -1;
     }
 
-    private int shardIndexOfMaster(String node) {
-        requireNodeIndex(node);
-        return IntStream.range(0, map.getShardsCount())
-                .filter(i -> map.getShards(i).getMaster().equals(node))
+    private int shardIndexOfMaster(String masterId) {
+        requireNodeIndex(masterId);
+        return IntStream.range(0, clusterMap.getShardsCount())
+                .filter(i -> clusterMap.getShards(i).getMaster().equals(masterId))
                 .findFirst()
-                .orElseThrow(() -> new ChangeRefusedException("node " + node + " is not a master"));
+                .orElseThrow(() -> new ChangeRefusedException("node " + masterId + " is not a master"));
     }
 
     private OptionalInt indexOfShard(String name) {
-        return IntStream.range(0, map.getShardsCount())
-                .filter(i -> map.getShards(i).getName().equals(name))
+        return IntStream.range(0, clusterMap.getShardsCount())
+                .filter(i -> clusterMap.getShards(i).getName().equals(name))
                 .findFirst();
     }
 

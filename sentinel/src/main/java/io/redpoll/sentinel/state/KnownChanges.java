@@ -15,19 +15,19 @@ import java.util.Set;
 /// the state only stores, such as a node's address, is harmless, because it is stored as well. Any other unknown field,
 /// and every unknown value of an enumeration, may change what the entry does.
 final class KnownChanges {
-    private static final Set<Descriptor> STORED_TYPES = new HashSet<>();
+    private static final Set<Descriptor> SNAPSHOT_MESSAGE_TYPES = new HashSet<>();
 
     static {
-        addStoredTypes(ControlSnapshot.getDescriptor());
+        collectSnapshotMessageTypes(ControlSnapshot.getDescriptor());
     }
 
     private KnownChanges() {}
 
-    private static void addStoredTypes(Descriptor type) {
-        if (STORED_TYPES.add(type)) {
+    private static void collectSnapshotMessageTypes(Descriptor type) {
+        if (SNAPSHOT_MESSAGE_TYPES.add(type)) {
             type.getFields().stream()
                     .filter(field -> field.getJavaType() == FieldDescriptor.JavaType.MESSAGE)
-                    .forEach(field -> addStoredTypes(field.getMessageType()));
+                    .forEach(field -> collectSnapshotMessageTypes(field.getMessageType()));
         }
     }
 
@@ -35,17 +35,17 @@ final class KnownChanges {
     /// @throws UnknownChangeException if it cannot be applied
     static void requireKnownFields(Message message) {
         var type = message.getDescriptorForType();
-        var unknown = message.getUnknownFields().asMap();
-        if (!unknown.isEmpty() && !STORED_TYPES.contains(type)) {
+        var unknownFields = message.getUnknownFields().asMap();
+        if (!unknownFields.isEmpty() && !SNAPSHOT_MESSAGE_TYPES.contains(type)) {
             throw new UnknownChangeException(type.getName() + " with field "
-                    + unknown.keySet().iterator().next());
+                    + unknownFields.keySet().iterator().next());
         }
         message.getAllFields().forEach((field, value) -> {
-            for (var one : value instanceof List<?> all ? all : List.of(value)) {
-                if (one instanceof Message inner) {
+            for (var element : value instanceof List<?> all ? all : List.of(value)) {
+                if (element instanceof Message inner) {
                     requireKnownFields(inner);
-                } else if (one instanceof EnumValueDescriptor chosen && chosen.getIndex() < 0) {
-                    throw new UnknownChangeException(field.getFullName() + " = " + chosen.getNumber());
+                } else if (element instanceof EnumValueDescriptor enumValue && enumValue.getIndex() < 0) {
+                    throw new UnknownChangeException(field.getFullName() + " = " + enumValue.getNumber());
                 }
             }
         });

@@ -13,24 +13,26 @@ import java.util.List;
 
 /// Changes the masters outside a cluster, which `sentinel monitor` names, and their replicas.
 record MonitoredChange(ControlSnapshot.Builder state) {
-    /// @param isNameOfShard whether a shard of the cluster has that name
-    void monitor(Monitor monitor, boolean isNameOfShard) {
-        if (monitor.getName().isEmpty() || monitor.getName().equals(ControlState.ALL_SHARDS_NAME) || isNameOfShard) {
+    /// @param isNameOfClusterShard whether a shard of the cluster has that name
+    void startMonitoring(Monitor monitor, boolean isNameOfClusterShard) {
+        if (monitor.getName().isEmpty()
+                || monitor.getName().equals(ControlState.ALL_SHARDS_NAME)
+                || isNameOfClusterShard) {
             throw new ChangeRefusedException("'" + monitor.getName() + "' cannot be the name of a monitored master");
         }
-        var first = NodeEntry.newBuilder()
+        var seedNode = NodeEntry.newBuilder()
                 .setHost(monitor.getHost())
                 .setPort(monitor.getPort())
                 .setPeerPort(monitor.getPort())
                 .build();
-        var fresh = Monitored.newBuilder()
+        var newMonitored = Monitored.newBuilder()
                 .setShard(ShardEntry.newBuilder().setName(monitor.getName()))
-                .addNodes(first)
+                .addNodes(seedNode)
                 .setSeed(monitor.getHost() + ":" + monitor.getPort())
                 .build();
         int index = indexOf(monitor.getName());
         if (index < 0) {
-            state.addMonitored(insertionIndex(monitor.getName()), fresh);
+            state.addMonitored(insertionIndex(monitor.getName()), newMonitored);
             return;
         }
         if (monitor.getIfAbsent()) {
@@ -39,12 +41,17 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         if (!monitor.getFromFile()) {
             throw new ChangeRefusedException("Duplicate master name");
         }
-        var known = state.getMonitored(index);
-        if (!known.getSeed().equals(fresh.getSeed())) {
-            boolean moved = known.getNodesList().stream().noneMatch(node -> sameAddress(node, first));
+        var existingMonitored = state.getMonitored(index);
+        if (!existingMonitored.getSeed().equals(newMonitored.getSeed())) {
+            boolean isUnknownAddress =
+                    existingMonitored.getNodesList().stream().noneMatch(node -> haveSameAddress(node, seedNode));
             state.setMonitored(
                     index,
-                    moved ? fresh : known.toBuilder().setSeed(fresh.getSeed()).build());
+                    isUnknownAddress
+                            ? newMonitored
+                            : existingMonitored.toBuilder()
+                                    .setSeed(newMonitored.getSeed())
+                                    .build());
         }
     }
 
@@ -54,7 +61,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
                 .count();
     }
 
-    void unmonitor(String name) {
+    void stopMonitoring(String name) {
         state.removeMonitored(requireIndexOf(name));
         for (int i = 0; i < state.getSettingsCount(); i++) {
             if (state.getSettings(i).getName().equals(name)) {
@@ -64,74 +71,75 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         }
     }
 
-    void addOrUpdateNode(Learn learn) {
-        int index = requireIndexOf(learn.getShard());
-        var node = learn.getNode();
+    void addOrUpdateNode(Learn discovery) {
+        int index = requireIndexOf(discovery.getShard());
+        var node = discovery.getNode();
         if (node.getId().isEmpty()) {
             throw new ChangeRefusedException("a node without an id");
         }
         var monitored = state.getMonitored(index);
         var shard = monitored.getShard().toBuilder();
-        if (learn.getReplacesSeed()) {
+        if (discovery.getReplacesSeed()) {
             if (!shard.getMaster().isEmpty()) {
                 throw new ChangeRefusedException("the id of the master is already known");
             }
             shard.setMaster(node.getId()).clearReplicas();
-            learn.getReplicasList().forEach(replica -> shard.addReplicas(replica.getId()));
+            discovery.getReplicasList().forEach(replica -> shard.addReplicas(replica.getId()));
             state.setMonitored(
                     index,
                     monitored.toBuilder()
                             .setShard(shard)
                             .clearNodes()
                             .addNodes(node)
-                            .addAllNodes(learn.getReplicasList()));
+                            .addAllNodes(discovery.getReplicasList()));
             return;
         }
         var nodes = new ArrayList<NodeEntry>();
-        var displaced = new ArrayList<String>();
-        boolean known = false;
+        var displacedReplicaIds = new ArrayList<String>();
+        boolean isAlreadyListed = false;
         for (var other : monitored.getNodesList()) {
             if (other.getId().equals(node.getId())) {
                 nodes.add(node);
-                known = true;
-            } else if (!known && other.getId().isEmpty() && sameAddress(other, node)) {
+                isAlreadyListed = true;
+            } else if (!isAlreadyListed && other.getId().isEmpty() && haveSameAddress(other, node)) {
                 nodes.add(node);
                 shard.setMaster(node.getId());
-                known = true;
+                isAlreadyListed = true;
             } else {
                 nodes.add(other);
-                if (sameAddress(other, node) && !other.getId().equals(shard.getMaster())) {
-                    displaced.add(other.getId()); // the new node has taken over this replica's address
+                if (haveSameAddress(other, node) && !other.getId().equals(shard.getMaster())) {
+                    displacedReplicaIds.add(other.getId()); // the new node has taken over this replica's address
                 }
             }
         }
-        if (!known) {
+        if (!isAlreadyListed) {
             nodes.add(node);
             shard.addReplicas(node.getId());
         }
-        var next = state.getMonitoredBuilder(index).setShard(shard).clearNodes().addAllNodes(nodes);
-        displaced.forEach(replica -> removeOrMarkLeaving(next, replica));
+        var updatedMonitored =
+                state.getMonitoredBuilder(index).setShard(shard).clearNodes().addAllNodes(nodes);
+        displacedReplicaIds.forEach(replica -> removeOrMarkLeaving(updatedMonitored, replica));
     }
 
-    void forgetReplicas(String name) {
-        var monitored = state.getMonitoredBuilder(requireIndexOf(name));
+    void forgetReplicas(String shardName) {
+        var monitored = state.getMonitoredBuilder(requireIndexOf(shardName));
         List.copyOf(monitored.getShard().getReplicasList()).forEach(replica -> removeOrMarkLeaving(monitored, replica));
     }
 
-    void setReportedShardId(IdentifyShard identify) {
+    void setReportedShardId(IdentifyShard request) {
         var shard =
-                state.getMonitoredBuilder(requireIndexOf(identify.getShard())).getShardBuilder();
-        if (shard.getEpoch() != identify.getEpoch()) {
+                state.getMonitoredBuilder(requireIndexOf(request.getShard())).getShardBuilder();
+        if (shard.getEpoch() != request.getEpoch()) {
             throw new ChangeRefusedException("epoch " + shard.getEpoch() + " has begun meanwhile");
         }
-        shard.setReportedId(identify.getId());
+        shard.setReportedId(request.getId());
     }
 
-    void setKeptEpoch(KeepData keep) {
-        int index = requireIndexOf(keep.getShard());
+    void setKeptDataEpoch(KeepData request) {
+        int index = requireIndexOf(request.getShard());
         var monitored = state.getMonitored(index).toBuilder();
-        if (keep.hasEpoch()) {
-            monitored.getShardBuilder().setKeptEpoch(keep.getEpoch());
+        if (request.hasEpoch()) {
+            monitored.getShardBuilder().setKeptEpoch(request.getEpoch());
         } else {
             monitored.getShardBuilder().clearKeptEpoch();
         }
@@ -155,30 +163,30 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         return false;
     }
 
-    private static void removeOrMarkLeaving(Monitored.Builder monitored, String replica) {
-        var voters = new VoterChange(monitored.getShardBuilder());
-        if (voters.isVoter(replica)) {
-            voters.markLeaving(replica, "");
+    private static void removeOrMarkLeaving(Monitored.Builder monitored, String replicaId) {
+        var voterChange = new VoterChange(monitored.getShardBuilder());
+        if (voterChange.isVoter(replicaId)) {
+            voterChange.markLeaving(replicaId, "");
         } else {
-            removeReplica(monitored, replica);
+            removeReplica(monitored, replicaId);
         }
     }
 
-    static void removeReplica(Monitored.Builder monitored, String replica) {
-        var replicas = EntryApplier.replicasWithout(monitored.getShard(), replica);
-        var nodes = monitored.getNodesList().stream()
-                .filter(node -> !node.getId().equals(replica))
+    static void removeReplica(Monitored.Builder monitored, String replicaId) {
+        var remainingReplicaIds = EntryApplier.replicasWithout(monitored.getShard(), replicaId);
+        var remainingNodes = monitored.getNodesList().stream()
+                .filter(node -> !node.getId().equals(replicaId))
                 .toList();
         monitored
                 .clearNodes()
-                .addAllNodes(nodes)
+                .addAllNodes(remainingNodes)
                 .getShardBuilder()
                 .clearReplicas()
-                .addAllReplicas(replicas);
+                .addAllReplicas(remainingReplicaIds);
     }
 
-    private int requireIndexOf(String name) {
-        int index = indexOf(name);
+    private int requireIndexOf(String shardName) {
+        int index = indexOf(shardName);
         if (index < 0) {
             throw new ChangeRefusedException("No such master with that name");
         }
@@ -186,16 +194,16 @@ record MonitoredChange(ControlSnapshot.Builder state) {
     }
 
     /// Returns −1 if no monitored master has that name.
-    int indexOf(String name) {
+    int indexOf(String shardName) {
         for (int i = 0; i < state.getMonitoredCount(); i++) {
-            if (state.getMonitored(i).getShard().getName().equals(name)) {
+            if (state.getMonitored(i).getShard().getName().equals(shardName)) {
                 return i;
             }
         }
         return -1;
     }
 
-    static boolean sameAddress(NodeEntry a, NodeEntry b) {
+    static boolean haveSameAddress(NodeEntry a, NodeEntry b) {
         return a.getHost().equals(b.getHost()) && a.getPort() == b.getPort();
     }
 }

@@ -26,36 +26,38 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     /// Adds a node that is not in the map.
     ///
     /// @return false if the node neither replaces another one nor returns to its former shard
-    boolean tryAdmit(NodeEntry node) {
+    boolean tryReplaceOrReadmit(NodeEntry node) {
         if (map.getNodesList().stream().anyMatch(other -> other.getId().equals(node.getId()))) {
             throw new ChangeRefusedException("node " + node.getId() + " is in the map already");
         }
-        var former = downNodeAt(node);
-        int shard = formerShardIndex(node.getId());
-        if (shard < 0) {
-            shard = former.map(down -> shardIndexOf(down.getId())).orElse(-1);
+        var failedNodeAtSameAddress = failedNodeAtAddressOf(node);
+        int shardIndex = formerShardIndex(node.getId());
+        if (shardIndex < 0) {
+            shardIndex = failedNodeAtSameAddress
+                    .map(down -> shardIndexOf(down.getId()))
+                    .orElse(-1);
         }
-        if (shard < 0) {
+        if (shardIndex < 0) {
             return false;
         }
-        former.ifPresent(this::replace);
+        failedNodeAtSameAddress.ifPresent(this::retireReplacedNode);
         forgetReplacedNode(node.getId());
         map.addNodes(node.toBuilder().setFailing(false));
-        map.getShardsBuilder(shard).addReplicas(node.getId());
+        map.getShardsBuilder(shardIndex).addReplicas(node.getId());
         return true;
     }
 
-    private void replace(NodeEntry former) {
-        var shard = map.getShards(shardIndexOf(former.getId()));
-        rememberReplacedNode(former.getId(), shard.getId());
-        if (!shard.getMaster().equals(former.getId())) {
-            removeOrMarkLeaving(former.getId());
+    private void retireReplacedNode(NodeEntry replacedNode) {
+        var shard = map.getShards(shardIndexOf(replacedNode.getId()));
+        rememberReplacedNode(replacedNode.getId(), shard.getId());
+        if (!shard.getMaster().equals(replacedNode.getId())) {
+            removeOrMarkLeaving(replacedNode.getId());
         }
     }
 
-    private int formerShardIndex(String node) {
+    private int formerShardIndex(String nodeId) {
         return state.getReplacedList().stream()
-                .filter(replaced -> replaced.getNodeId().equals(node))
+                .filter(replaced -> replaced.getNodeId().equals(nodeId))
                 .flatMap(replaced -> IntStream.range(0, map.getShardsCount())
                         .filter(i -> map.getShards(i).getId().equals(replaced.getShardId()))
                         .boxed())
@@ -64,85 +66,85 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     }
 
     /// The node at the same address that is down; preferably a replica.
-    private Optional<NodeEntry> downNodeAt(NodeEntry address) {
+    private Optional<NodeEntry> failedNodeAtAddressOf(NodeEntry newNode) {
         return map.getNodesList().stream()
                 .filter(node -> node.getFailing()
-                        && node.getHost().equals(address.getHost())
-                        && node.getPort() == address.getPort()
+                        && node.getHost().equals(newNode.getHost())
+                        && node.getPort() == newNode.getPort()
                         && shardIndexOf(node.getId()) >= 0)
                 .min(Comparator.comparing(node ->
                         map.getShards(shardIndexOf(node.getId())).getMaster().equals(node.getId())));
     }
 
-    private int shardIndexOf(String node) {
+    private int shardIndexOf(String nodeId) {
         return IntStream.range(0, map.getShardsCount())
-                .filter(i -> nodesOf(map.getShards(i)).anyMatch(node::equals))
+                .filter(i -> nodeIdsOf(map.getShards(i)).anyMatch(nodeId::equals))
                 .findFirst()
                 .orElse(-1);
     }
 
-    private static Stream<String> nodesOf(ShardEntry shard) {
+    private static Stream<String> nodeIdsOf(ShardEntry shard) {
         return Stream.concat(Stream.of(shard.getMaster()), shard.getReplicasList().stream());
     }
 
-    private void rememberReplacedNode(String node, String shard) {
-        forgetReplacedNode(node);
+    private void rememberReplacedNode(String nodeId, String shardId) {
+        forgetReplacedNode(nodeId);
         if (state.getReplacedCount() == REMEMBERED_NODES_MAX) {
             state.removeReplaced(0);
         }
-        state.addReplaced(ReplacedNode.newBuilder().setNodeId(node).setShardId(shard));
+        state.addReplaced(ReplacedNode.newBuilder().setNodeId(nodeId).setShardId(shardId));
     }
 
     /// Removes the entry of a replaced node, because it has returned or an operator does not want it back.
-    void forgetReplacedNode(String node) {
+    void forgetReplacedNode(String nodeId) {
         for (int i = state.getReplacedCount() - 1; i >= 0; i--) {
-            if (state.getReplaced(i).getNodeId().equals(node)) {
+            if (state.getReplaced(i).getNodeId().equals(nodeId)) {
                 state.removeReplaced(i);
             }
         }
     }
 
     /// Removes a former master from the map if another node has replaced it.
-    void removeIfReplaced(String formerMaster) {
-        if (contains(formerMaster)) {
-            removeOrMarkLeaving(formerMaster);
+    void removeIfReplaced(String formerMasterId) {
+        if (contains(formerMasterId)) {
+            removeOrMarkLeaving(formerMasterId);
         }
     }
 
-    boolean contains(String node) {
+    boolean contains(String nodeId) {
         return state.getReplacedList().stream()
-                .anyMatch(replaced -> replaced.getNodeId().equals(node));
+                .anyMatch(replaced -> replaced.getNodeId().equals(nodeId));
     }
 
     /// Called when a node of the map has announced an address. If it was replaced, it stays after all.
-    void cancelReplacement(String node) {
-        if (contains(node)) {
-            forgetReplacedNode(node);
-            map.getShardsBuilderList().forEach(shard -> new VoterChange(shard).cancelRemoval(List.of(node)));
+    void cancelReplacement(String nodeId) {
+        if (contains(nodeId)) {
+            forgetReplacedNode(nodeId);
+            map.getShardsBuilderList().forEach(shard -> new VoterChange(shard).cancelRemoval(List.of(nodeId)));
         }
     }
 
-    private void removeOrMarkLeaving(String replica) {
-        var voters = new VoterChange(map.getShardsBuilder(shardIndexOf(replica)));
-        if (voters.isVoter(replica)) {
-            voters.markLeaving(replica, "");
+    private void removeOrMarkLeaving(String replicaId) {
+        var voterChange = new VoterChange(map.getShardsBuilder(shardIndexOf(replicaId)));
+        if (voterChange.isVoter(replicaId)) {
+            voterChange.markLeaving(replicaId, "");
         } else {
-            removeReplica(replica);
+            removeReplica(replicaId);
         }
     }
 
     /// Removes a replica from its shard and from the map.
-    void removeReplica(String replica) {
+    void removeReplica(String replicaId) {
         for (int i = map.getNodesCount() - 1; i >= 0; i--) {
-            if (map.getNodes(i).getId().equals(replica)) {
+            if (map.getNodes(i).getId().equals(replicaId)) {
                 map.removeNodes(i);
             }
         }
         for (var shard : map.getShardsBuilderList()) {
-            var left = shard.getReplicasList().stream()
-                    .filter(id -> !id.equals(replica))
+            var remainingReplicaIds = shard.getReplicasList().stream()
+                    .filter(id -> !id.equals(replicaId))
                     .toList();
-            shard.clearReplicas().addAllReplicas(left);
+            shard.clearReplicas().addAllReplicas(remainingReplicaIds);
         }
     }
 }

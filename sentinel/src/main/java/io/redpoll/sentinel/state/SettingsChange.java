@@ -17,38 +17,38 @@ record SettingsChange(ControlSnapshot.Builder state) {
                 && state.getSettings(index).getName().compareTo(configure.getName()) < 0) {
             index++;
         }
-        boolean known = index < state.getSettingsCount()
+        boolean hasExistingSettings = index < state.getSettingsCount()
                 && state.getSettings(index).getName().equals(configure.getName());
-        var old = known
+        var oldSettings = hasExistingSettings
                 ? state.getSettings(index)
                 : NamedSettings.newBuilder().setName(configure.getName()).build();
-        var changed = mergedSettings(old, configure);
-        if (known) {
-            state.setSettings(index, changed);
+        var newSettings = mergedSettings(oldSettings, configure);
+        if (hasExistingSettings) {
+            state.setSettings(index, newSettings);
         } else {
-            state.addSettings(index, changed);
+            state.addSettings(index, newSettings);
         }
     }
 
-    private static NamedSettings mergedSettings(NamedSettings old, Configure configure) {
-        var given = configure.getSettings();
+    private static NamedSettings mergedSettings(NamedSettings oldSettings, Configure configure) {
+        var requestedSettings = configure.getSettings();
         if (configure.getIfAbsent()) {
-            return old.toBuilder()
-                    .setCurrent(given.toBuilder().mergeFrom(old.getCurrent()))
+            return oldSettings.toBuilder()
+                    .setCurrent(requestedSettings.toBuilder().mergeFrom(oldSettings.getCurrent()))
                     .build();
         }
         if (!configure.getFromFile()) {
-            return old.toBuilder().mergeCurrent(given).build();
+            return oldSettings.toBuilder().mergeCurrent(requestedSettings).build();
         }
         var editedValues = Settings.newBuilder();
-        given.getAllFields().forEach((field, value) -> {
-            if (!value.equals(old.getSeed().getField(field))) {
+        requestedSettings.getAllFields().forEach((field, value) -> {
+            if (!value.equals(oldSettings.getSeed().getField(field))) {
                 editedValues.setField(field, value);
             }
         });
-        return old.toBuilder()
+        return oldSettings.toBuilder()
                 .mergeCurrent(editedValues.build())
-                .mergeSeed(given)
+                .mergeSeed(requestedSettings)
                 .build();
     }
 }

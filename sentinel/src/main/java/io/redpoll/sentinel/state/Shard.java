@@ -43,8 +43,8 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
 
     /// The ids of the nodes that count in an election. In strict mode, a new replica must catch up first.
     public List<String> voterIds() {
-        var joining = new HashSet<>(entry.getJoiningList());
-        return nodeIds().stream().filter(id -> !joining.contains(id)).toList();
+        var joiningNodeIds = new HashSet<>(entry.getJoiningList());
+        return nodeIds().stream().filter(id -> !joiningNodeIds.contains(id)).toList();
     }
 
     /// How many voters must answer in an election, so that every acknowledged write is on at least one of them.
@@ -53,8 +53,8 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
     }
 
     /// Whether a voter is about to be removed, which needs the master's confirmation.
-    public boolean isLeaving(String id) {
-        return entry.getLeavingList().stream().anyMatch(mark -> mark.getNodeId().equals(id));
+    public boolean isLeavingVoter(String nodeId) {
+        return entry.getLeavingList().stream().anyMatch(mark -> mark.getNodeId().equals(nodeId));
     }
 
     /// Tells the master which nodes it may count in strict mode.
@@ -62,7 +62,7 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
         return AgreeRequest.newBuilder()
                 .setStrictReplicas(strictReplicaCount())
                 .addAllNodes(voterIds().stream()
-                        .filter(id -> !isLeaving(id))
+                        .filter(id -> !isLeavingVoter(id))
                         .sorted()
                         .toList())
                 .setVotersVersion(entry.getVotersVersion())

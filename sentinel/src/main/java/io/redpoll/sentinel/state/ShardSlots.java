@@ -10,55 +10,55 @@ record ShardSlots(ClusterMap.Builder map) {
     /// The shard of a master.
     ///
     /// @throws ChangeRefusedException if the node is unknown or not a master
-    ShardEntry shardOfMaster(String master) {
+    ShardEntry shardOfMaster(String masterId) {
         return map.getShardsList().stream()
-                .filter(shard -> shard.getMaster().equals(master))
+                .filter(shard -> shard.getMaster().equals(masterId))
                 .findFirst()
                 .orElseThrow(() -> new ChangeRefusedException(
                         map.getNodesList().stream()
-                                        .anyMatch(node -> node.getId().equals(master))
+                                        .anyMatch(node -> node.getId().equals(masterId))
                                 ? "Target node is not a master"
-                                : "Unknown node " + master));
+                                : "Unknown node " + masterId));
     }
 
-    ShardEntry byId(String shard) {
-        return shardBuilder(shard).build();
+    ShardEntry byId(String shardId) {
+        return shardBuilder(shardId).build();
     }
 
-    boolean hasShard(String shard) {
-        return map.getShardsList().stream().anyMatch(entry -> entry.getId().equals(shard));
+    boolean hasShard(String shardId) {
+        return map.getShardsList().stream().anyMatch(entry -> entry.getId().equals(shardId));
     }
 
-    void addSlots(String shard, BitSet slots) {
-        var entry = shardBuilder(shard);
-        var own = SlotRanges.of(entry.getSlotsList());
-        own.or(slots);
-        entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(own));
+    void addSlots(String shardId, BitSet slots) {
+        var entry = shardBuilder(shardId);
+        var ownedSlots = SlotRanges.of(entry.getSlotsList());
+        ownedSlots.or(slots);
+        entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(ownedSlots));
     }
 
     /// Removes slots from their owner, and records that it may still have stale copies of their keys.
-    void removeSlots(String shard, BitSet slots) {
-        var entry = shardBuilder(shard);
-        var own = SlotRanges.of(entry.getSlotsList());
-        own.andNot(slots);
-        entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(own));
-        markStaleCopies(shard, slots);
+    void removeSlots(String shardId, BitSet slots) {
+        var entry = shardBuilder(shardId);
+        var ownedSlots = SlotRanges.of(entry.getSlotsList());
+        ownedSlots.andNot(slots);
+        entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(ownedSlots));
+        markStaleCopies(shardId, slots);
     }
 
     /// Records that a shard may have stale copies of keys in these slots, which it must delete.
-    void markStaleCopies(String shard, BitSet slots) {
-        var entry = shardBuilder(shard);
-        var movedAway = SlotRanges.of(entry.getMovedAwayList());
-        movedAway.or(slots);
-        entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
+    void markStaleCopies(String shardId, BitSet slots) {
+        var entry = shardBuilder(shardId);
+        var movedAwaySlots = SlotRanges.of(entry.getMovedAwayList());
+        movedAwaySlots.or(slots);
+        entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAwaySlots));
     }
 
     /// Records that the shard is about to receive keys in these slots, so it must not delete them as stale copies.
-    void unmarkStaleCopies(String shard, BitSet slots) {
-        var entry = shardBuilder(shard);
-        var movedAway = SlotRanges.of(entry.getMovedAwayList());
-        movedAway.andNot(slots);
-        entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
+    void unmarkStaleCopies(String shardId, BitSet slots) {
+        var entry = shardBuilder(shardId);
+        var movedAwaySlots = SlotRanges.of(entry.getMovedAwayList());
+        movedAwaySlots.andNot(slots);
+        entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAwaySlots));
     }
 
     private ShardEntry.Builder shardBuilder(String id) {

@@ -43,11 +43,11 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         if (owner == null || !owner.getId().equals(source.getId())) {
             throw new ChangeRefusedException("I'm not the owner of hash slot " + slot);
         }
-        var present = map.getMovesList().stream()
+        var existingMove = map.getMovesList().stream()
                 .filter(move -> move.getSlot() == slot)
                 .findFirst();
-        if (present.isPresent()) {
-            if (!present.get().getTarget().equals(target.getId())) {
+        if (existingMove.isPresent()) {
+            if (!existingMove.get().getTarget().equals(target.getId())) {
                 throw new ChangeRefusedException("Hash slot " + slot
                         + " is moving to another node already. CLUSTER SETSLOT " + slot + " STABLE ends that");
             }
@@ -58,11 +58,11 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
             throw new ChangeRefusedException(
                     "Hash slot " + slot + " is moving to another node already, by CLUSTER MIGRATESLOTS");
         }
-        int index = (int) map.getMovesList().stream()
+        int insertionIndex = (int) map.getMovesList().stream()
                 .filter(move -> move.getSlot() < slot)
                 .count();
         map.addMoves(
-                index,
+                insertionIndex,
                 SlotMove.newBuilder()
                         .setSlot(slot)
                         .setSource(source.getId())
@@ -119,30 +119,31 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
             if (shard.getMovedAwayCount() == 0) {
                 continue;
             }
-            var own = SlotRanges.of(shard.getSlotsList());
-            var movedAway = SlotRanges.of(shard.getMovedAwayList());
-            if (own.intersects(movedAway)) {
-                movedAway.andNot(own);
-                map.getShardsBuilder(i).clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
+            var ownedSlots = SlotRanges.of(shard.getSlotsList());
+            var movedAwaySlots = SlotRanges.of(shard.getMovedAwayList());
+            if (ownedSlots.intersects(movedAwaySlots)) {
+                movedAwaySlots.andNot(ownedSlots);
+                map.getShardsBuilder(i).clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAwaySlots));
             }
         }
     }
 
     private void endInvalidMoves() {
-        var owners = new String[HashSlot.COUNT];
-        var ids = new HashSet<String>();
+        var ownerIdBySlot = new String[HashSlot.COUNT];
+        var shardIds = new HashSet<String>();
         for (var shard : map.getShardsList()) {
-            ids.add(shard.getId());
+            shardIds.add(shard.getId());
             shard.getSlotsList().stream()
                     .filter(SlotRanges::isValid)
-                    .forEach(range -> Arrays.fill(owners, range.getFirst(), range.getLast() + 1, shard.getId()));
+                    .forEach(range -> Arrays.fill(ownerIdBySlot, range.getFirst(), range.getLast() + 1, shard.getId()));
         }
-        var left = map.getMovesList().stream()
+        var validMoves = map.getMovesList().stream()
                 .filter(move -> move.getSlot() >= 0 && move.getSlot() < HashSlot.COUNT)
-                .filter(move -> move.getSource().equals(owners[move.getSlot()]) && ids.contains(move.getTarget()))
+                .filter(move ->
+                        move.getSource().equals(ownerIdBySlot[move.getSlot()]) && shardIds.contains(move.getTarget()))
                 .toList();
-        if (left.size() < map.getMovesCount()) {
-            map.clearMoves().addAllMoves(left);
+        if (validMoves.size() < map.getMovesCount()) {
+            map.clearMoves().addAllMoves(validMoves);
         }
     }
 

@@ -37,10 +37,10 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
         if (source.equals(target)) {
             throw new ChangeRefusedException("Target node is myself");
         }
-        var foreign = (BitSet) slots.clone();
-        foreign.andNot(SlotRanges.of(source.getSlotsList()));
-        if (!foreign.isEmpty()) {
-            throw new ChangeRefusedException("I'm not the owner of hash slot " + foreign.nextSetBit(0));
+        var unownedSlots = (BitSet) slots.clone();
+        unownedSlots.andNot(SlotRanges.of(source.getSlotsList()));
+        if (!unownedSlots.isEmpty()) {
+            throw new ChangeRefusedException("I'm not the owner of hash slot " + unownedSlots.nextSetBit(0));
         }
         for (var move : map.getMovesList()) {
             if (slots.get(move.getSlot())) {
@@ -95,8 +95,8 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
     }
 
     private static boolean ownsAllSlots(ShardEntry source, SlotTransfer transfer) {
-        var missing = SlotRanges.of(transfer.getSlotsList());
-        missing.andNot(SlotRanges.of(source.getSlotsList()));
-        return missing.isEmpty();
+        var unownedSlots = SlotRanges.of(transfer.getSlotsList());
+        unownedSlots.andNot(SlotRanges.of(source.getSlotsList()));
+        return unownedSlots.isEmpty();
     }
 }

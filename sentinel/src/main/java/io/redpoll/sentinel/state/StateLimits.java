@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 /// nothing for its size, so sentinels with other versions or heaps still get the same state. A state that exceeds
 /// a limit may change as long as it does not grow.
 ///
-/// @param heapBytes the heap for monitoring nodes, from which the other limits are derived
-public record StateLimits(long heapBytes) {
+/// @param heapBudgetBytes the heap for monitoring nodes, from which the other limits are derived
+public record StateLimits(long heapBudgetBytes) {
     /// The commands of a sentinel need little of their share.
     public static final StateLimits PROCESS_WIDE = new StateLimits(HeapBudget.COMMANDS.bytesMax());
 
@@ -58,19 +58,19 @@ public record StateLimits(long heapBytes) {
     private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
 
     /// The request that promotes a node has the ids of its shard twice: as voters and in the terms of its lease.
-    private static final int SHARD_IDS_BYTES_MAX = ParsedSize.RETAINED_MESSAGE_BYTES_MAX / 16 * 7;
+    private static final int NODE_ID_BYTES_PER_SHARD_MAX = ParsedSize.RETAINED_MESSAGE_BYTES_MAX / 16 * 7;
 
     /// The leader holds a request for each member, with entries or with a copy of the state.
-    private static final int HEAP_BYTES_PER_MEMBER = 4 << 20;
+    private static final int HEAP_BYTES_PER_RAFT_MEMBER = 4 << 20;
 
     /// Five sentinels can always replace five others.
-    private static final int MEMBER_LIMIT_MIN = 10;
+    private static final int RAFT_MEMBER_LIMIT_MIN = 10;
 
     /// The state must fit into one gRPC message.
     private static final int SERIALIZED_BYTES_MAX = 3 << 20;
 
     /// The most heap that one byte of a message takes after parsing.
-    private static final int PARSED_HEAP_PER_BYTE_MAX = 64;
+    private static final int PARSE_EXPANSION_FACTOR_MAX = 64;
 
     /// The settings of later versions. Each new state copies them, for each shard.
     private static final int UNKNOWN_SETTINGS_BYTES_MAX = 1 << 10;
@@ -78,15 +78,15 @@ public record StateLimits(long heapBytes) {
     private static final String TOO_MANY_SETTINGS_ERROR = "too many settings are unknown to this sentinel";
 
     /// Smaller messages are parsed even if the heap is nearly full, so that failovers go on.
-    private static final int ALWAYS_PARSED_BYTES_MAX = 256 << 10;
+    private static final int HEAP_CHECK_THRESHOLD_BYTES = 256 << 10;
 
     public int nodesMax() {
-        return (int) (heapBytes / HEAP_BYTES_PER_NODE);
+        return (int) (heapBudgetBytes / HEAP_BYTES_PER_NODE);
     }
 
     /// The most members of the Raft group. During a change, both the former and the new ones count.
-    public int membersMax() {
-        return Math.clamp(heapBytes / HEAP_BYTES_PER_MEMBER, MEMBER_LIMIT_MIN, 2 * SENTINELS_MAX);
+    public int raftMembersMax() {
+        return Math.clamp(heapBudgetBytes / HEAP_BYTES_PER_RAFT_MEMBER, RAFT_MEMBER_LIMIT_MIN, 2 * SENTINELS_MAX);
     }
 
     /// Leaves half of the room to replicas.
@@ -96,17 +96,17 @@ public record StateLimits(long heapBytes) {
 
     /// The size of the largest message that is safe to parse.
     public int messageBytesMax() {
-        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / PARSED_HEAP_PER_BYTE_MAX);
+        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBudgetBytes / PARSE_EXPANSION_FACTOR_MAX);
     }
 
     /// The size of the largest state in a message.
     public int stateBytesMax() {
-        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / 8);
+        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBudgetBytes / 8);
     }
 
     /// The most heap that one message may take after parsing.
-    public long parsedBytesMax() {
-        return heapBytes / 3;
+    public long parsedHeapBytesMax() {
+        return heapBudgetBytes / 3;
     }
 
     /// Estimates the heap that a message takes, or would take after parsing.
@@ -122,13 +122,13 @@ public record StateLimits(long heapBytes) {
 
     /// Whether the heap has room now to parse a message and to check its content, for which nobody is charged.
     ///
-    /// @param parsedBytes see [#estimateParsedBytes(Descriptor, ByteBuffer)]; at most [#parsedBytesMax()]
+    /// @param parsedBytes see [#estimateParsedBytes(Descriptor, ByteBuffer)]; at most [#parsedHeapBytesMax()]
     public static boolean heapAllowsParsing(long parsedBytes) {
-        return parsedBytes <= ALWAYS_PARSED_BYTES_MAX || MeasuredHeap.hasRoomForTemporaryBytes(2 * parsedBytes);
+        return parsedBytes <= HEAP_CHECK_THRESHOLD_BYTES || MeasuredHeap.hasRoomForTemporaryBytes(2 * parsedBytes);
     }
 
     /// Whether an entry brings data into the state, or may split ranges of slots.
-    public static boolean addsData(ControlEntry entry) {
+    public static boolean mayGrowState(ControlEntry entry) {
         var proposal = entry.getProposal();
         return switch (entry.getChangeCase()) {
             case MONITOR, CONFIGURE, LEARN, MERGE, LOCATE, JOIN, ADMIT, IDENTIFY -> true;
@@ -145,18 +145,18 @@ public record StateLimits(long heapBytes) {
         };
     }
 
-    /// Why an entry that [adds data][#addsData] must not enter the log; empty if it may.
+    /// Why an entry that [adds data][#mayGrowState] must not enter the log; empty if it may.
     public Optional<String> leaderRefusalReason(ControlState state, ControlEntry entry) {
         // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
-        var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
+        var limits = entry.hasJoin() ? new StateLimits(heapBudgetBytes + heapBudgetBytes / 16) : this;
         int serializedBytesMax = entry.hasJoin() ? SERIALIZED_BYTES_MAX : SERIALIZED_BYTES_MAX / 16 * 15;
         return describeInvalidField(entry).or(() -> entryLimitViolation(entry)).or(() -> {
             var before = state.snapshot();
             var after = state.apply(entry).state().snapshot();
             return limits.limitViolation(before, after, entry, serializedBytesMax)
                     .or(() -> shardLimitViolation(new Growth(before, after)))
-                    .or(() -> nodeRefusalReason(after)
-                            .filter(_ -> nodeRefusalReason(before).isEmpty()));
+                    .or(() -> reasonNodesWouldRefuseMap(after)
+                            .filter(_ -> reasonNodesWouldRefuseMap(before).isEmpty()));
         });
     }
 
@@ -164,11 +164,11 @@ public record StateLimits(long heapBytes) {
         if (countNodeEntries(entry) > nodesMax()) {
             return heapTooSmallReason("more nodes");
         }
-        var added = ControlSnapshot.newBuilder()
+        var addedState = ControlSnapshot.newBuilder()
                 .setMap(entry.getProposal().getAdopt().getMap())
                 .addAllMonitored(entry.getMerge().getMonitoredList())
                 .addAllSettings(entry.getMerge().getSettingsList());
-        return limitViolation(ControlSnapshot.getDefaultInstance(), added.build(), entry, SERIALIZED_BYTES_MAX);
+        return limitViolation(ControlSnapshot.getDefaultInstance(), addedState.build(), entry, SERIALIZED_BYTES_MAX);
     }
 
     private static long countNodeEntries(Object value) {
@@ -184,12 +184,12 @@ public record StateLimits(long heapBytes) {
     }
 
     private static Optional<String> shardLimitViolation(Growth growth) {
-        return growth.exceeds(SHARD_IDS_BYTES_MAX, StateLimits::idsBytesOfLargestShard)
+        return growth.growsBeyond(NODE_ID_BYTES_PER_SHARD_MAX, StateLimits::nodeIdBytesOfLargestShard)
                 ? Optional.of("the master has too many replicas, or their ids are too long")
                 : Optional.empty();
     }
 
-    private static long idsBytesOfLargestShard(ControlSnapshot state) {
+    private static long nodeIdBytesOfLargestShard(ControlSnapshot state) {
         var monitored = state.getMonitoredList().stream().map(Monitored::getShard);
         return Stream.concat(state.getMap().getShardsList().stream(), monitored)
                 .map(shard ->
@@ -199,7 +199,7 @@ public record StateLimits(long heapBytes) {
                 .orElse(0);
     }
 
-    private static Optional<String> nodeRefusalReason(ControlSnapshot state) {
+    private static Optional<String> reasonNodesWouldRefuseMap(ControlSnapshot state) {
         try {
             MapCheck.checkEntries(state.getMap());
             return Optional.empty();
@@ -217,11 +217,11 @@ public record StateLimits(long heapBytes) {
 
     /// Why a follower cannot even apply an entry, which can take time that is quadratic in its size; empty if it can.
     public Optional<String> followerRefusalReason(ControlEntry entry) {
-        return addsData(entry) ? followerLimits().entryLimitViolation(entry) : Optional.empty();
+        return mayGrowState(entry) ? followerLimits().entryLimitViolation(entry) : Optional.empty();
     }
 
     private StateLimits followerLimits() {
-        return new StateLimits(heapBytes * 3 / 2);
+        return new StateLimits(heapBudgetBytes * 3 / 2);
     }
 
     /// Describes a text, node or master that is too large, or a port that is out of range; empty if there is none.
@@ -229,11 +229,11 @@ public record StateLimits(long heapBytes) {
         if (message instanceof ChangeUsers || message instanceof ClusterUsers) {
             return Optional.empty(); // the rules of a user may be long
         }
-        boolean isProcess = message instanceof NodeEntry || message instanceof SentinelEntry;
-        if (isProcess && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
+        boolean isNodeOrSentinel = message instanceof NodeEntry || message instanceof SentinelEntry;
+        if (isNodeOrSentinel && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
             return Optional.of("the entry of a node is too large");
         }
-        if (message instanceof Settings settings && isTooLarge(settings)) {
+        if (message instanceof Settings settings && hasOversizedUnknownFields(settings)) {
             return Optional.of(TOO_MANY_SETTINGS_ERROR);
         }
         if (message instanceof SlotRange && message.getUnknownFields().getSerializedSize() > 0) {
@@ -254,31 +254,32 @@ public record StateLimits(long heapBytes) {
         return Optional.empty();
     }
 
-    private static boolean isTooLarge(Settings settings) {
+    private static boolean hasOversizedUnknownFields(Settings settings) {
         return settings.getUnknownFields().getSerializedSize() > UNKNOWN_SETTINGS_BYTES_MAX;
     }
 
     private static long countOversizedSettings(ControlSnapshot state) {
         return state.getSettingsList().stream()
-                .filter(named -> isTooLarge(named.getCurrent()) || isTooLarge(named.getSeed()))
+                .filter(named ->
+                        hasOversizedUnknownFields(named.getCurrent()) || hasOversizedUnknownFields(named.getSeed()))
                 .count();
     }
 
-    private static List<?> fieldValues(Object field) {
-        return field instanceof List<?> all ? all : List.of(field);
+    private static List<?> fieldValues(Object valueOrList) {
+        return valueOrList instanceof List<?> all ? all : List.of(valueOrList);
     }
 
-    private static Optional<String> describeInvalidValue(String name, Object value) {
-        int lengthMax = switch (name) {
+    private static Optional<String> describeInvalidValue(String fieldName, Object value) {
+        int lengthMax = switch (fieldName) {
             case "auth_pass" -> PASSWORD_LENGTH_MAX;
             case "seed" -> TEXT_LENGTH_MAX + ":65535".length();
             default -> TEXT_LENGTH_MAX;
         };
         if (value instanceof String text && text.length() > lengthMax) {
-            return Optional.of("the " + name + " is longer than " + lengthMax + " characters");
+            return Optional.of("the " + fieldName + " is longer than " + lengthMax + " characters");
         }
         // The bus port is only shown to clients, and may be the port plus 10,000.
-        boolean isPort = name.equals("port") || name.equals("peer_port");
+        boolean isPort = fieldName.equals("port") || fieldName.equals("peer_port");
         if (isPort && value instanceof Integer port && (port < 0 || port > PORT_MAX)) {
             return Optional.of("Invalid port number");
         }
@@ -288,51 +289,52 @@ public record StateLimits(long heapBytes) {
     private Optional<String> limitViolation(
             ControlSnapshot before, ControlSnapshot after, ControlEntry entry, int serializedBytesMax) {
         var growth = new Growth(before, after);
-        if (growth.exceeds(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
+        if (growth.growsBeyond(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
             return Optional.of("a group has at most " + SENTINELS_MAX + " sentinels");
         }
-        if (growth.exceeds(HashSlot.COUNT, state -> ownedSlotCount(state.getMap()))
-                || growth.exceeds(HashSlot.COUNT, state -> movingSlotCount(state.getMap()))) {
+        if (growth.growsBeyond(HashSlot.COUNT, state -> ownedSlotCount(state.getMap()))
+                || growth.growsBeyond(HashSlot.COUNT, state -> movingSlotCount(state.getMap()))) {
             return Optional.of("the map has more than " + HashSlot.COUNT + " slots");
         }
-        boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
-        if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
+        boolean isMonitorCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
+        if (isMonitorCommand && growth.growsBeyond(mastersMax(), ControlSnapshot::getMonitoredCount)) {
             return heapTooSmallReason("more than " + mastersMax() + " masters");
         }
-        long connectedMax = FileDescriptors.OPEN_FILES_MAX / FILE_DESCRIPTORS_PER_MASTER;
-        if (isCommand && growth.exceeds(connectedMax, ControlSnapshot::getMonitoredCount)) {
+        long connectableMastersMax = FileDescriptors.OPEN_FILES_MAX / FILE_DESCRIPTORS_PER_MASTER;
+        if (isMonitorCommand && growth.growsBeyond(connectableMastersMax, ControlSnapshot::getMonitoredCount)) {
             return Optional.of("the sentinels have too few file descriptors for more masters: raise ulimit -n");
         }
-        if (growth.exceeds(nodesMax(), StateLimits::weightedNodeCount)) {
+        if (growth.growsBeyond(nodesMax(), StateLimits::weightedNodeCount)) {
             return heapTooSmallReason("more nodes"); // before the checks that need heap for each node
         }
-        if (growth.exceeds(0, StateLimits::countOversizedSettings)) {
+        if (growth.growsBeyond(0, StateLimits::countOversizedSettings)) {
             return Optional.of(TOO_MANY_SETTINGS_ERROR);
         }
-        if (growth.exceeds(0, Contradictions::count)) {
+        if (growth.growsBeyond(0, Contradictions::count)) {
             return Optional.of("the state would contradict itself");
         }
-        if (growth.exceeds(serializedBytesMax, withRoomForVoterMarks(ControlSnapshot::getSerializedSize))) {
+        if (growth.growsBeyond(serializedBytesMax, withRoomForVoterMarks(ControlSnapshot::getSerializedSize))) {
             return Optional.of("the state of the sentinels would exceed " + serializedBytesMax + " bytes");
         }
         // A sentinel describes its group in one message, which has all masters and the members.
-        long mastersBytesMax = Math.min(serializedBytesMax, heapBytes / PARSED_HEAP_PER_BYTE_MAX) / 4 * 3;
-        boolean isTooLarge = growth.exceeds(heapBytes / 6, withRoomForVoterMarks(StateLimits::heapBytesOf))
-                || growth.exceeds(mastersBytesMax, withRoomForVoterMarks(StateLimits::monitoredMastersBytes))
-                || growth.exceeds(heapBytes / 5, withRoomForVoterMarks(StateLimits::mapBytesOnNodes));
+        long mastersBytesMax = Math.min(serializedBytesMax, heapBudgetBytes / PARSE_EXPANSION_FACTOR_MAX) / 4 * 3;
+        boolean isTooLarge = growth.growsBeyond(heapBudgetBytes / 6, withRoomForVoterMarks(StateLimits::heapBytesOf))
+                || growth.growsBeyond(mastersBytesMax, withRoomForVoterMarks(StateLimits::monitoredMastersBytes))
+                || growth.growsBeyond(heapBudgetBytes / 5, withRoomForVoterMarks(StateLimits::mapBytesOnNodes));
         return isTooLarge ? heapTooSmallReason("more data") : Optional.empty();
     }
 
     /// Leaves room for the marks of [VoterChange] on all replicas, because entries that add them are never refused.
-    private static ToLongFunction<ControlSnapshot> withRoomForVoterMarks(ToLongFunction<ControlSnapshot> size) {
-        return state -> Math.max(size.applyAsLong(state), size.applyAsLong(withAllReplicasLeaving(state)));
+    private static ToLongFunction<ControlSnapshot> withRoomForVoterMarks(ToLongFunction<ControlSnapshot> sizeFunction) {
+        return state ->
+                Math.max(sizeFunction.applyAsLong(state), sizeFunction.applyAsLong(withAllReplicasLeaving(state)));
     }
 
     private static ControlSnapshot withAllReplicasLeaving(ControlSnapshot state) {
-        var marked = state.toBuilder();
-        marked.getMapBuilder().getShardsBuilderList().forEach(StateLimits::markAllReplicasLeaving);
-        marked.getMonitoredBuilderList().forEach(master -> markAllReplicasLeaving(master.getShardBuilder()));
-        return marked.build();
+        var markedState = state.toBuilder();
+        markedState.getMapBuilder().getShardsBuilderList().forEach(StateLimits::markAllReplicasLeaving);
+        markedState.getMonitoredBuilderList().forEach(master -> markAllReplicasLeaving(master.getShardBuilder()));
+        return markedState.build();
     }
 
     private static void markAllReplicasLeaving(ShardEntry.Builder shard) {
@@ -373,12 +375,12 @@ public record StateLimits(long heapBytes) {
         return map.getSerializedSize() + ParsedSize.of(map);
     }
 
-    private static Optional<String> heapTooSmallReason(String purpose) {
-        return Optional.of("the heap of the sentinels is too small for " + purpose);
+    private static Optional<String> heapTooSmallReason(String whatDoesNotFit) {
+        return Optional.of("the heap of the sentinels is too small for " + whatDoesNotFit);
     }
 
     private record Growth(ControlSnapshot before, ControlSnapshot after) {
-        boolean exceeds(long limit, ToLongFunction<ControlSnapshot> measure) {
+        boolean growsBeyond(long limit, ToLongFunction<ControlSnapshot> measure) {
             long size = measure.applyAsLong(after);
             return size > limit && size > measure.applyAsLong(before);
         }
@@ -390,15 +392,16 @@ public record StateLimits(long heapBytes) {
     }
 
     private static long weightedNodeCount(ControlSnapshot state) {
-        long members = state.getMap().getShardsList().stream()
+        long shardMemberCount = state.getMap().getShardsList().stream()
                 .mapToLong(shard -> 1L + shard.getReplicasCount())
                 .sum();
         // Nodes of a cluster also connect to the sentinel, and its share for peers has room for fewer of them.
-        long nodes = Math.max(members, state.getMap().getNodesCount()) * 3 / 2;
+        long weightedCount = Math.max(shardMemberCount, state.getMap().getNodesCount()) * 3 / 2;
         for (var master : state.getMonitoredList()) {
-            nodes += 2L * Math.max(master.getNodesCount(), 1 + master.getShard().getReplicasCount());
+            weightedCount +=
+                    2L * Math.max(master.getNodesCount(), 1 + master.getShard().getReplicasCount());
         }
-        return nodes;
+        return weightedCount;
     }
 
     /// Estimates the heap that a message or one of its values takes.
@@ -406,13 +409,15 @@ public record StateLimits(long heapBytes) {
         if (!(value instanceof Message message)) {
             return value instanceof String text ? 48 + 2L * text.length() : 0;
         }
-        long bytes = 24 + 8L * message.getDescriptorForType().getFields().size();
-        bytes += (long) PARSED_HEAP_PER_BYTE_MAX * message.getUnknownFields().getSerializedSize();
+        long estimatedBytes =
+                24 + 8L * message.getDescriptorForType().getFields().size();
+        estimatedBytes +=
+                (long) PARSE_EXPANSION_FACTOR_MAX * message.getUnknownFields().getSerializedSize();
         for (var field : message.getAllFields().values()) {
-            bytes += fieldValues(field).stream()
+            estimatedBytes += fieldValues(field).stream()
                     .mapToLong(StateLimits::heapBytesOf)
                     .sum();
         }
-        return bytes;
+        return estimatedBytes;
     }
 }

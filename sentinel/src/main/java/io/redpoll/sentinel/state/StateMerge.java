@@ -20,7 +20,7 @@ import java.util.TreeMap;
 /// a new sentinel, which has not heard of the voters, never replaces them.
 record StateMerge(ControlSnapshot ownSnapshot) {
     /// An entry of this size takes no further master, so that a leader with a small heap admits it.
-    private static final int ENTRY_SPLIT_BYTES = 32 << 10;
+    private static final int ENTRY_SPLIT_THRESHOLD_BYTES = 32 << 10;
 
     private static final Comparator<Monitored> BY_COMPLETENESS = Comparator.comparing(
             Monitored::getShard,
@@ -32,58 +32,62 @@ record StateMerge(ControlSnapshot ownSnapshot) {
 
     /// The own masters and settings as entries. A master is in the same entry as its settings.
     List<ControlEntry> toMergeEntries() {
-        var byName = new TreeMap<String, Merge.Builder>();
+        var mergesByMasterName = new TreeMap<String, Merge.Builder>();
         for (var master : ownSnapshot.getMonitoredList()) {
-            byName.put(master.getShard().getName(), Merge.newBuilder().addMonitored(master));
+            mergesByMasterName.put(
+                    master.getShard().getName(), Merge.newBuilder().addMonitored(master));
         }
         for (var named : ownSnapshot.getSettingsList()) {
-            byName.computeIfAbsent(named.getName(), _ -> Merge.newBuilder()).addSettings(named);
+            mergesByMasterName
+                    .computeIfAbsent(named.getName(), _ -> Merge.newBuilder())
+                    .addSettings(named);
         }
         var entries = new ArrayList<ControlEntry>();
         var entry = ControlEntry.newBuilder().setMerge(Merge.getDefaultInstance());
-        for (var part : byName.values()) {
-            if (entry.getMerge().getSerializedSize() >= ENTRY_SPLIT_BYTES) {
+        for (var masterMerge : mergesByMasterName.values()) {
+            if (entry.getMerge().getSerializedSize() >= ENTRY_SPLIT_THRESHOLD_BYTES) {
                 entries.add(entry.build());
                 entry.clear();
             }
-            entry.mergeMerge(part.build());
+            entry.mergeMerge(masterMerge.build());
         }
         entries.add(entry.build());
         return entries;
     }
 
     ControlSnapshot mergeWith(Merge other) {
-        var masters = new TreeMap<String, Monitored>();
+        var mastersByName = new TreeMap<String, Monitored>();
         ownSnapshot
                 .getMonitoredList()
-                .forEach(master -> masters.put(master.getShard().getName(), master));
-        var taken = new HashSet<String>();
-        ownSnapshot.getMap().getShardsList().forEach(shard -> taken.add(shard.getName()));
-        var merged = new HashSet<String>();
+                .forEach(master -> mastersByName.put(master.getShard().getName(), master));
+        var conflictingNames = new HashSet<String>();
+        ownSnapshot.getMap().getShardsList().forEach(shard -> conflictingNames.add(shard.getName()));
+        var seenNames = new HashSet<String>();
         for (var master : other.getMonitoredList()) {
             var name = master.getShard().getName();
-            if (!merged.add(name)) {
+            if (!seenNames.add(name)) {
                 continue; // only in a forged entry, where each repetition would be compared with all nodes
             }
-            var known = masters.get(name);
-            if (known != null
-                    && !isSameMaster(known, master)
-                    && !known.getShard().getMaster().isEmpty()) {
-                taken.add(name);
-            } else if (!taken.contains(name) && (known == null || BY_COMPLETENESS.compare(master, known) > 0)) {
-                masters.put(name, master);
+            var ownMaster = mastersByName.get(name);
+            if (ownMaster != null
+                    && !isSameMaster(ownMaster, master)
+                    && !ownMaster.getShard().getMaster().isEmpty()) {
+                conflictingNames.add(name);
+            } else if (!conflictingNames.contains(name)
+                    && (ownMaster == null || BY_COMPLETENESS.compare(master, ownMaster) > 0)) {
+                mastersByName.put(name, master);
             }
         }
-        var settings = new TreeMap<String, NamedSettings>();
-        ownSnapshot.getSettingsList().forEach(named -> settings.put(named.getName(), named));
+        var settingsByName = new TreeMap<String, NamedSettings>();
+        ownSnapshot.getSettingsList().forEach(named -> settingsByName.put(named.getName(), named));
         other.getSettingsList().stream()
-                .filter(named -> !taken.contains(named.getName()))
-                .forEach(named -> settings.merge(named.getName(), named, StateMerge::mergeSettings));
+                .filter(named -> !conflictingNames.contains(named.getName()))
+                .forEach(named -> settingsByName.merge(named.getName(), named, StateMerge::mergeSettings));
         return ownSnapshot.toBuilder()
                 .clearMonitored()
-                .addAllMonitored(masters.values())
+                .addAllMonitored(mastersByName.values())
                 .clearSettings()
-                .addAllSettings(settings.values())
+                .addAllSettings(settingsByName.values())
                 .build();
     }
 
@@ -92,16 +96,18 @@ record StateMerge(ControlSnapshot ownSnapshot) {
         if (!one.getShard().getName().equals(other.getShard().getName())) {
             return false;
         }
-        var ids = new HashSet<String>();
-        var addresses = new HashSet<String>();
+        var nodeIds = new HashSet<String>();
+        var addressesWithId = new HashSet<String>();
         var addressesWithoutId = new HashSet<String>();
         for (var node : one.getNodesList()) {
-            ids.add(node.getId());
-            (node.getId().isEmpty() ? addressesWithoutId : addresses).add(addressOf(node));
+            nodeIds.add(node.getId());
+            (node.getId().isEmpty() ? addressesWithoutId : addressesWithId).add(addressOf(node));
         }
         return other.getNodesList().stream()
                 .anyMatch(node -> addressesWithoutId.contains(addressOf(node))
-                        || (node.getId().isEmpty() ? addresses.contains(addressOf(node)) : ids.contains(node.getId())));
+                        || (node.getId().isEmpty()
+                                ? addressesWithId.contains(addressOf(node))
+                                : nodeIds.contains(node.getId())));
     }
 
     private static String addressOf(NodeEntry node) {
@@ -110,18 +116,18 @@ record StateMerge(ControlSnapshot ownSnapshot) {
 
     /// The own values stay, unless the other sentinel has started with an edited file: see [SettingsChange].
     private static NamedSettings mergeSettings(NamedSettings own, NamedSettings other) {
-        var edited = Settings.newBuilder();
+        var valuesEditedInFile = Settings.newBuilder();
         other.getSeed().getAllFields().forEach((field, value) -> {
             if (value.equals(other.getCurrent().getField(field))
                     && !value.equals(own.getSeed().getField(field))) {
-                edited.setField(field, value);
+                valuesEditedInFile.setField(field, value);
             }
         });
         return own.toBuilder()
                 .setCurrent(other.getCurrent().toBuilder()
                         .mergeFrom(own.getCurrent())
-                        .mergeFrom(edited.build()))
-                .mergeSeed(edited.build())
+                        .mergeFrom(valuesEditedInFile.build()))
+                .mergeSeed(valuesEditedInFile.build())
                 .build();
     }
 }

@@ -5,7 +5,7 @@ package io.redpoll.sentinel.state;
 public final class UnknownChangeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    UnknownChangeException(String what) {
-        super("this version does not know a change of a newer one: " + what, null, false, false);
+    UnknownChangeException(String changeDescription) {
+        super("this version does not know a change of a newer one: " + changeDescription, null, false, false);
     }
 }

@@ -23,28 +23,28 @@ import java.util.stream.Collectors;
 /// epoch and the version are still the same, and makes each change that keeps the invariant. An election is committed
 /// only under the version by which its votes were counted.
 record VoterChange(ShardEntry.Builder shard) {
-    boolean hasAnyNodeOf(List<String> ids) {
-        return ids.stream().anyMatch(nodeIds(shard)::contains);
+    boolean hasAnyNodeOf(List<String> candidateNodeIds) {
+        return candidateNodeIds.stream().anyMatch(nodeIds(shard)::contains);
     }
 
     /// Whether a replica is a voter in strict mode, which can leave only in two steps.
-    boolean isVoter(String replica) {
+    boolean isVoter(String replicaId) {
         return shard.getStrictReplicas() > 0
-                && shard.getReplicasList().contains(replica)
-                && !shard.getJoiningList().contains(replica);
+                && shard.getReplicasList().contains(replicaId)
+                && !shard.getJoiningList().contains(replicaId);
     }
 
     /// The first step of a removal.
     ///
     /// @param nextShardId see [LeavingVoter]
-    void markLeaving(String voter, String nextShardId) {
-        var mark = LeavingVoter.newBuilder()
-                .setNodeId(voter)
+    void markLeaving(String voterId, String nextShardId) {
+        var leavingVoter = LeavingVoter.newBuilder()
+                .setNodeId(voterId)
                 .setNextShardId(nextShardId)
                 .build();
-        if (!shard.getLeavingList().contains(mark)) {
-            cancelRemoval(List.of(voter));
-            shard.addLeaving(mark);
+        if (!shard.getLeavingList().contains(leavingVoter)) {
+            cancelRemoval(List.of(voterId));
+            shard.addLeaving(leavingVoter);
         }
     }
 
@@ -54,30 +54,30 @@ record VoterChange(ShardEntry.Builder shard) {
     /// shard, and vote again when they have caught up.
     ///
     /// @throws ChangeRefusedException if the voter is up and the shard needs it, because others are down
-    void requestRemoval(String voter, String nextShardId, Predicate<String> isDown) {
-        markLeaving(voter, nextShardId);
-        var down = stayingNodeIds().stream().filter(isDown).toList();
-        var up = stayingNodeIds().stream().filter(isDown.negate()).collect(Collectors.toSet());
-        var next = new HashSet<>(up);
-        down.stream().filter(this::isVoter).forEach(next::add);
-        if (doEnoughVotersHoldWrites(next, up, shard.getStrictReplicas())) {
+    void requestRemoval(String voterId, String nextShardId, Predicate<String> isDown) {
+        markLeaving(voterId, nextShardId);
+        var downNodeIds = stayingNodeIds().stream().filter(isDown).toList();
+        var upNodeIds = stayingNodeIds().stream().filter(isDown.negate()).collect(Collectors.toSet());
+        var nextVoterIds = new HashSet<>(upNodeIds);
+        downNodeIds.stream().filter(this::isVoter).forEach(nextVoterIds::add);
+        if (doEnoughVotersHoldWrites(nextVoterIds, upNodeIds, shard.getStrictReplicas())) {
             return;
         }
-        if (!isDown.test(voter)) {
+        if (!isDown.test(voterId)) {
             throw new ChangeRefusedException("replication-mode strict: this node may be the only replica with the last"
                     + " writes of " + shard.getName() + ", because another one is down. Try again when that one is"
                     + " back, or remove it first");
         }
-        down.stream().filter(this::isVoter).forEach(other -> markLeaving(other, shard.getId()));
+        downNodeIds.stream().filter(this::isVoter).forEach(other -> markLeaving(other, shard.getId()));
     }
 
-    void cancelRemoval(Collection<String> voters) {
-        var cancelled = new HashSet<>(voters);
+    void cancelRemoval(Collection<String> voterIds) {
+        var cancelled = new HashSet<>(voterIds);
         retainLeavingVoters(mark -> !cancelled.contains(mark.getNodeId()));
     }
 
-    private void retainLeavingVoters(Predicate<LeavingVoter> rule) {
-        var kept = shard.getLeavingList().stream().filter(rule).toList();
+    private void retainLeavingVoters(Predicate<LeavingVoter> shouldKeep) {
+        var kept = shard.getLeavingList().stream().filter(shouldKeep).toList();
         shard.clearLeaving().addAllLeaving(kept);
     }
 
@@ -94,43 +94,45 @@ record VoterChange(ShardEntry.Builder shard) {
             shard.setVotersVersion(Math.max(shard.getVotersVersion() + 1, report.getNextVersion()));
             return List.of();
         }
-        var holders = new HashSet<>(report.getHoldersList()); // Set.copyOf is slow for equal hash codes
-        if (!holders.contains(shard.getMaster())) {
+        var writeHolderIds = new HashSet<>(report.getHoldersList()); // Set.copyOf is slow for equal hash codes
+        if (!writeHolderIds.contains(shard.getMaster())) {
             return List.of();
         }
-        int wanted = report.getReplicas();
+        int reportedStrictReplicas = report.getReplicas();
         if (shard.getStrictReplicas() == 0) {
             // The master may have acknowledged writes before it had sentinels, so every replica must catch up first.
-            shard.addAllJoining(shard.getReplicasList()).setStrictReplicas(wanted);
-        } else if (wanted > 0 && wanted < shard.getStrictReplicas()) {
-            shard.setStrictReplicas(wanted);
+            shard.addAllJoining(shard.getReplicasList()).setStrictReplicas(reportedStrictReplicas);
+        } else if (reportedStrictReplicas > 0 && reportedStrictReplicas < shard.getStrictReplicas()) {
+            shard.setStrictReplicas(reportedStrictReplicas);
         }
-        retainJoiningReplicas(replica -> !holders.contains(replica));
-        var left = removeLeavingVoters(holders);
-        if (wanted == 0
-                ? holders.containsAll(remainingNodeIds(left))
-                : doEnoughVotersHoldWrites(voters(), holders, wanted)) {
-            shard.setStrictReplicas(wanted);
+        retainJoiningReplicas(replica -> !writeHolderIds.contains(replica));
+        var departedVoters = removeLeavingVoters(writeHolderIds);
+        if (reportedStrictReplicas == 0
+                ? writeHolderIds.containsAll(remainingNodeIds(departedVoters))
+                : doEnoughVotersHoldWrites(voterIds(), writeHolderIds, reportedStrictReplicas)) {
+            shard.setStrictReplicas(reportedStrictReplicas);
         }
-        return left;
+        return departedVoters;
     }
 
     /// Makes the leaving voters joining replicas, if the other voters have all acknowledged writes.
-    private List<LeavingVoter> removeLeavingVoters(Set<String> holders) {
-        var next = voters();
-        next.retainAll(new HashSet<>(stayingNodeIds()));
-        if (!doEnoughVotersHoldWrites(next, holders, shard.getStrictReplicas())) {
+    private List<LeavingVoter> removeLeavingVoters(Set<String> writeHolderIds) {
+        var nextVoterIds = voterIds();
+        nextVoterIds.retainAll(new HashSet<>(stayingNodeIds()));
+        if (!doEnoughVotersHoldWrites(nextVoterIds, writeHolderIds, shard.getStrictReplicas())) {
             return List.of();
         }
-        var left = List.copyOf(shard.getLeavingList());
-        left.forEach(mark -> shard.addJoining(mark.getNodeId()));
+        var departedVoters = List.copyOf(shard.getLeavingList());
+        departedVoters.forEach(mark -> shard.addJoining(mark.getNodeId()));
         shard.clearLeaving();
-        return left;
+        return departedVoters;
     }
 
     /// Whether the invariant holds for writes that the holders have.
-    private static boolean doEnoughVotersHoldWrites(Set<String> voters, Set<String> holders, int replicas) {
-        return voters.stream().filter(holders::contains).count() >= Math.min(replicas + 1, voters.size());
+    private static boolean doEnoughVotersHoldWrites(
+            Set<String> voterIds, Set<String> writeHolderIds, int strictReplicaCount) {
+        return voterIds.stream().filter(writeHolderIds::contains).count()
+                >= Math.min(strictReplicaCount + 1, voterIds.size());
     }
 
     /// @throws ChangeRefusedException if the voters have another version
@@ -143,38 +145,41 @@ record VoterChange(ShardEntry.Builder shard) {
     /// Completes any change of the shard: new replicas are joining, and the version shows whether the voters have
     /// changed.
     ///
-    /// @param before the shard before the change
-    void finishShardChange(ShardEntry before) {
-        var former = nodeIds(before.toBuilder());
-        var joining = new HashSet<>(shard.getJoiningList());
+    /// @param shardBefore the shard before the change
+    void reconcileVotersAfterChange(ShardEntry shardBefore) {
+        var formerNodeIds = nodeIds(shardBefore.toBuilder());
+        var joiningIds = new HashSet<>(shard.getJoiningList());
         shard.getReplicasList().stream()
-                .filter(id -> !former.contains(id) && joining.add(id))
+                .filter(id -> !formerNodeIds.contains(id) && joiningIds.add(id))
                 .forEach(shard::addJoining);
-        Set<String> strictReplicas = shard.getStrictReplicas() > 0 ? new HashSet<>(shard.getReplicasList()) : Set.of();
-        retainJoiningReplicas(strictReplicas::contains);
-        retainLeavingVoters(mark -> strictReplicas.contains(mark.getNodeId()) && !joining.contains(mark.getNodeId()));
+        Set<String> strictReplicaIds =
+                shard.getStrictReplicas() > 0 ? new HashSet<>(shard.getReplicasList()) : Set.of();
+        retainJoiningReplicas(strictReplicaIds::contains);
+        retainLeavingVoters(
+                mark -> strictReplicaIds.contains(mark.getNodeId()) && !joiningIds.contains(mark.getNodeId()));
         if (shard.getLeavingList().stream().allMatch(this::staysInShard)) {
             shard.clearLeaving(); // the removal for which they stopped voting was cancelled
         }
-        boolean hasChanged = !former.equals(nodeIds(shard))
-                || before.getStrictReplicas() != shard.getStrictReplicas()
-                || !before.getJoiningList().equals(List.copyOf(shard.getJoiningList()))
-                || !before.getLeavingList().equals(shard.getLeavingList());
+        boolean hasChanged = !formerNodeIds.equals(nodeIds(shard))
+                || shardBefore.getStrictReplicas() != shard.getStrictReplicas()
+                || !shardBefore.getJoiningList().equals(List.copyOf(shard.getJoiningList()))
+                || !shardBefore.getLeavingList().equals(shard.getLeavingList());
         if (hasChanged) {
-            shard.setVotersVersion(before.getVotersVersion() + 1);
+            shard.setVotersVersion(shardBefore.getVotersVersion() + 1);
         }
     }
 
-    boolean staysInShard(LeavingVoter mark) {
-        return !mark.getNextShardId().isEmpty() && mark.getNextShardId().equals(shard.getId());
+    boolean staysInShard(LeavingVoter leavingVoter) {
+        return !leavingVoter.getNextShardId().isEmpty()
+                && leavingVoter.getNextShardId().equals(shard.getId());
     }
 
-    private void retainJoiningReplicas(Predicate<String> rule) {
-        var kept = shard.getJoiningList().stream().filter(rule).toList();
+    private void retainJoiningReplicas(Predicate<String> shouldKeep) {
+        var kept = shard.getJoiningList().stream().filter(shouldKeep).toList();
         shard.clearJoining().addAllJoining(kept);
     }
 
-    private Set<String> voters() {
+    private Set<String> voterIds() {
         var voters = new HashSet<>(nodeIds(shard));
         shard.getJoiningList().forEach(voters::remove);
         return voters;
@@ -190,9 +195,9 @@ record VoterChange(ShardEntry.Builder shard) {
     }
 
     /// The nodes that are in the shard after the caller has removed those that have left it.
-    private Set<String> remainingNodeIds(List<LeavingVoter> left) {
+    private Set<String> remainingNodeIds(List<LeavingVoter> departedVoters) {
         var ids = nodeIds(shard);
-        left.stream().filter(mark -> !staysInShard(mark)).forEach(mark -> ids.remove(mark.getNodeId()));
+        departedVoters.stream().filter(mark -> !staysInShard(mark)).forEach(mark -> ids.remove(mark.getNodeId()));
         return ids;
     }
 

@@ -1,8 +1,8 @@
 package io.redpoll.sentinel.channel;
 
 import static io.redpoll.sentinel.channel.HandshakeBackoff.BACKOFF_NS_MAX;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.BACKOFF_NS_PER_FAILURE;
 import static io.redpoll.sentinel.channel.HandshakeBackoff.FAILURES_WITHOUT_DELAY_MAX;
-import static io.redpoll.sentinel.channel.HandshakeBackoff.FAILURE_INTERVAL_NS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,7 +25,7 @@ class HandshakeBackoffTest {
         var handshakes = new int[400];
         int intervals = 4_000;
         for (int i = 0; i < intervals; i++) {
-            nowNs += FAILURE_INTERVAL_NS;
+            nowNs += BACKOFF_NS_PER_FAILURE;
             for (int port = 0; port < handshakes.length; port++) {
                 handshakes[port] += tryAndFail(port) ? 1 : 0;
             }

@@ -55,7 +55,8 @@ class RpcChannelsTest {
 
     private void call(RpcChannels channels) {
         try {
-            var ignored = channels.peerStub(peer.host(), peer.port(), 1_000).group(GroupRequest.getDefaultInstance());
+            var ignored =
+                    channels.sentinelPeerStub(peer.host(), peer.port(), 1_000).group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException expected) {
             // The peer offers no service, or the channels are closed.
         }

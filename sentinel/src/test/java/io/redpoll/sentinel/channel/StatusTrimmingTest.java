@@ -17,7 +17,7 @@ class StatusTrimmingTest {
 
     @Test
     void normalStatusIsNotTrimmed() {
-        assertSame(usual, StatusTrimming.trimmed(usual));
+        assertSame(usual, StatusTrimming.trimIfOversized(usual));
     }
 
     @Test
@@ -26,6 +26,7 @@ class StatusTrimmingTest {
         var large = usual.toBuilder().setLinkError("x".repeat(15_000)).setUnknownFields(unknown);
         large.getPositionBuilder().setUnknownFields(unknown);
         large.getMapBuilder().addNodesBuilder();
-        assertEquals(usual.toBuilder().setLinkError("x".repeat(512)).build(), StatusTrimming.trimmed(large.build()));
+        assertEquals(
+                usual.toBuilder().setLinkError("x".repeat(512)).build(), StatusTrimming.trimIfOversized(large.build()));
     }
 }

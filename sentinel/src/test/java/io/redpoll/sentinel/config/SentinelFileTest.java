@@ -29,11 +29,11 @@ class SentinelFileTest {
         var config = new SentinelFile().read(ConfigSources.read(List.of()));
         assertEquals(26_379, config.port());
         assertEquals(Path.of("").toAbsolutePath(), config.directory());
-        assertEquals(List.of(), config.peers());
+        assertEquals(List.of(), config.configuredPeers());
         assertEquals(List.of(), config.masters());
         assertEquals(RaftTiming.DEFAULT, config.raftTiming());
-        assertEquals("", config.password());
-        assertFalse(config.server().isProtectedMode());
+        assertEquals("", config.requirepass());
+        assertFalse(config.serverConfig().isProtectedMode());
     }
 
     @Test
@@ -65,13 +65,13 @@ class SentinelFileTest {
         assertEquals(5000, config.port());
         assertEquals(Path.of("/tmp"), config.directory());
         assertEquals(List.of("127.0.0.1", "10.0.0.1"), config.bindAddresses());
-        assertEquals("secret", config.password());
+        assertEquals("secret", config.requirepass());
         assertEquals(new NewClusterSize(3, 1), config.newClusterSize());
         assertEquals("example", config.announceHost());
         assertEquals(5010, config.announcePort());
         assertEquals(
                 List.of(new HostAndPort("a", 5000), new HostAndPort("b", 5001), new HostAndPort("2001:db8::1", 5002)),
-                config.peers());
+                config.configuredPeers());
         assertEquals(new RaftTiming(150, 300), config.raftTiming());
         var master = config.masters().get(0);
         assertEquals(new HostAndPort("127.0.0.1", 6379), master.address());
@@ -88,9 +88,9 @@ class SentinelFileTest {
 
     @Test
     void tlsPortIsTheMainPortIfThereIsNoOther() throws Exception {
-        assertEquals(26_379, read("port 0\ntls-port 26379\n").mainPort());
-        assertEquals(5000, read("port 5000\ntls-port 26379\n").mainPort());
-        var tls = read("dir /data\ntls-cert-file server.crt\nsentinel myid x\n").tls();
+        assertEquals(26_379, read("port 0\ntls-port 26379\n").peerPort());
+        assertEquals(5000, read("port 5000\ntls-port 26379\n").peerPort());
+        var tls = read("dir /data\ntls-cert-file server.crt\nsentinel myid x\n").tlsConfig();
         assertEquals("/data/server.crt", tls.certificateFile());
     }
 
@@ -139,7 +139,7 @@ class SentinelFileTest {
         assertEquals(List.of(new HostAndPort("10.0.0.2", 26_379)), config.knownSentinels());
         assertEquals(
                 List.of(6380, 6381),
-                config.knownReplicas().getOrDefault("m", List.of()).stream()
+                config.knownReplicasByMaster().getOrDefault("m", List.of()).stream()
                         .map(HostAndPort::port)
                         .toList());
         assertEquals(
@@ -188,7 +188,7 @@ class SentinelFileTest {
                 List.of("one", "two"),
                 config.masters().stream().map(MasterDirectives::name).toList());
         assertEquals("it's \"a\" secret", config.masterSettings("one").getAuthPass());
-        assertEquals("own", config.password());
+        assertEquals("own", config.requirepass());
     }
 
     private void assertWrong(String line, String reason) {

@@ -112,7 +112,7 @@ class SentinelRewriteTest {
         var state = ControlSnapshot.newBuilder();
         addMaster(state, "m", 1);
         var host = "\0".repeat(10_000);
-        for (long chars = 0; chars <= StateLimits.PROCESS_WIDE.heapBytes() / 32; chars += 4L * host.length()) {
+        for (long chars = 0; chars <= StateLimits.PROCESS_WIDE.heapBudgetBytes() / 32; chars += 4L * host.length()) {
             state.getMapBuilder().addSentinelsBuilder().setHost(host).setPort(1);
         }
         assertEquals(0, Files.size(written(state)));
@@ -136,7 +136,7 @@ class SentinelRewriteTest {
         var state = ControlSnapshot.newBuilder();
         addMaster(state, master, 1);
         var host = "\0".repeat(10_000);
-        for (long chars = 0; chars <= StateLimits.PROCESS_WIDE.heapBytes() / 64; chars += 4L * host.length()) {
+        for (long chars = 0; chars <= StateLimits.PROCESS_WIDE.heapBudgetBytes() / 64; chars += 4L * host.length()) {
             state.getMapBuilder()
                     .addSentinelsBuilder()
                     .setId("id")

@@ -46,7 +46,7 @@ class SurveyTest {
 
         assertEquals(
                 Set.copyOf(candidates.subList(0, RpcChannels.NON_MEMBER_CONNECTIONS_MAX - 1)),
-                survey.failures().keySet());
+                survey.failuresByAddress().keySet());
     }
 
     @Test
@@ -57,7 +57,7 @@ class SurveyTest {
 
         var survey = Survey.askSentinels(required, List.of(), ControlState.empty(), channels, _ -> {});
 
-        assertEquals(Set.copyOf(required), survey.failures().keySet());
+        assertEquals(Set.copyOf(required), survey.failuresByAddress().keySet());
     }
 
     /// Each request holds its connection until its deadline, so the time shows how many had one at once.

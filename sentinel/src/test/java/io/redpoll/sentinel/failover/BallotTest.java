@@ -112,7 +112,7 @@ class BallotTest {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 3);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 1, 400));
         assertEquals("a", winner(ballot, replies, Ballot.Candidacy.ANY_NODE).getNodeId());
-        var kept = Ballot.Candidacy.withDataUpTo(1);
+        var kept = Ballot.Candidacy.withDataEpochAtMost(1);
         assertEquals("m", winner(ballot, replies, kept).getNodeId());
         assertEquals("b", winner(ballot, replies.subList(1, 3), kept).getNodeId(), "the master has crashed meanwhile");
     }
@@ -122,7 +122,7 @@ class BallotTest {
     @Test
     void selfPromotedReplicaWinsIfMostNodesFollowIt() {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 1), 3);
-        var kept = Ballot.Candidacy.withDataUpTo(1);
+        var kept = Ballot.Candidacy.withDataEpochAtMost(1);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 2, 7));
         assertEquals("a", winner(ballot, replies, kept).getNodeId());
 
@@ -165,11 +165,11 @@ class BallotTest {
     @Test
     void nodeWithANewerEpochCausesAnElectionRetry() {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
-        assertEquals(0, ballot.nextEpoch(TWO));
+        assertEquals(0, ballot.retryEpochOrZero(TWO));
         var refusal = PromiseReply.newBuilder().setPromisedEpoch(7).build();
-        assertEquals(8, ballot.nextEpoch(List.of(promise("a"), refusal)));
+        assertEquals(8, ballot.retryEpochOrZero(List.of(promise("a"), refusal)));
         var forged = PromiseReply.newBuilder().setPromisedEpoch(1L << 59).build();
-        assertEquals(8, ballot.nextEpoch(List.of(forged, refusal)));
+        assertEquals(8, ballot.retryEpochOrZero(List.of(forged, refusal)));
     }
 
     private static PromiseReply winner(Ballot ballot, List<PromiseReply> replies, Ballot.Candidacy candidacy) {

@@ -46,7 +46,8 @@ class ChoiceTest {
     void replicaWithPriorityZeroDoesNotReplaceTheMaster() {
         var excluded = prioritized("a", 900, 0);
         assertEquals("b", choose(excluded, reply("b", 3, 100)));
-        assertTrue(MasterSelection.chooseAmong(List.of(excluded), HAD_MASTER).isEmpty());
+        assertTrue(
+                MasterSelection.chooseNewMaster(List.of(excluded), HAD_MASTER).isEmpty());
         assertEquals("m", choose(excluded, prioritized("m", 900, 0)));
     }
 
@@ -63,12 +64,12 @@ class ChoiceTest {
         var excluded = prioritized("a", 108, 0);
         assertEquals(
                 "a",
-                MasterSelection.chooseAmong(List.of(excluded, reply("b", 3, 100)), strict)
+                MasterSelection.chooseNewMaster(List.of(excluded, reply("b", 3, 100)), strict)
                         .orElseThrow()
                         .getNodeId());
         assertEquals(
                 "b",
-                MasterSelection.chooseAmong(List.of(excluded, reply("b", 3, 108)), strict)
+                MasterSelection.chooseNewMaster(List.of(excluded, reply("b", 3, 108)), strict)
                         .orElseThrow()
                         .getNodeId());
     }
@@ -77,7 +78,7 @@ class ChoiceTest {
     void nodeThatHasNotCaughtUpNeverWins() {
         var half = reply("b", 3, 900).toBuilder().setCaughtUp(false).build();
         assertEquals("a", choose(reply("a", 3, 100), half));
-        assertTrue(MasterSelection.chooseAmong(List.of(half), HAD_MASTER).isEmpty());
+        assertTrue(MasterSelection.chooseNewMaster(List.of(half), HAD_MASTER).isEmpty());
     }
 
     /// The node that does not answer may have the only copy of an acknowledged write.
@@ -97,7 +98,8 @@ class ChoiceTest {
         assertEquals("a", choose(master, reply("a", 3, 500)));
         assertEquals("b", choose(fromFile("b", 600, 1), master, reply("a", 3, 100)));
         assertTrue(
-                MasterSelection.chooseAmong(List.of(master), HAD_MASTER).isEmpty(), "a silent replica may have more");
+                MasterSelection.chooseNewMaster(List.of(master), HAD_MASTER).isEmpty(),
+                "a silent replica may have more");
     }
 
     @Test
@@ -112,12 +114,12 @@ class ChoiceTest {
         var other = reply("a", 0, 0).toBuilder().setCaughtUp(false).build();
         assertEquals(
                 "m",
-                MasterSelection.chooseAmong(List.of(other, empty), NEW)
+                MasterSelection.chooseNewMaster(List.of(other, empty), NEW)
                         .orElseThrow()
                         .getNodeId());
-        assertTrue(MasterSelection.chooseAmong(List.of(other), NEW).isEmpty());
-        assertTrue(
-                MasterSelection.chooseAmong(List.of(other, empty), HAD_MASTER).isEmpty());
+        assertTrue(MasterSelection.chooseNewMaster(List.of(other), NEW).isEmpty());
+        assertTrue(MasterSelection.chooseNewMaster(List.of(other, empty), HAD_MASTER)
+                .isEmpty());
     }
 
     @Test
@@ -127,9 +129,11 @@ class ChoiceTest {
                 .toList();
         assertEquals(
                 "a",
-                MasterSelection.chooseAmong(replies, HAD_MASTER).orElseThrow().getNodeId());
-        assertTrue(
-                MasterSelection.chooseAmong(replies.subList(0, 2), HAD_MASTER).isEmpty());
+                MasterSelection.chooseNewMaster(replies, HAD_MASTER)
+                        .orElseThrow()
+                        .getNodeId());
+        assertTrue(MasterSelection.chooseNewMaster(replies.subList(0, 2), HAD_MASTER)
+                .isEmpty());
     }
 
     @Test
@@ -139,7 +143,7 @@ class ChoiceTest {
         var electorate = new MasterSelection.Electorate(2, 1, "m", true, true);
         assertEquals(
                 "b",
-                MasterSelection.chooseAmong(List.of(empty, loaded), electorate)
+                MasterSelection.chooseNewMaster(List.of(empty, loaded), electorate)
                         .orElseThrow()
                         .getNodeId());
     }
@@ -151,8 +155,8 @@ class ChoiceTest {
         var older = fromFile("b", 100, 7);
         var unknown = older.toBuilder().clearFilePosition().build();
 
-        assertEquals(Optional.of(empty), MasterSelection.chooseAmong(List.of(empty, older), electorate));
-        assertEquals(Optional.of(unknown), MasterSelection.chooseAmong(List.of(empty, unknown), electorate));
+        assertEquals(Optional.of(empty), MasterSelection.chooseNewMaster(List.of(empty, older), electorate));
+        assertEquals(Optional.of(unknown), MasterSelection.chooseNewMaster(List.of(empty, unknown), electorate));
     }
 
     private static PromiseReply fromFile(String id, long offset, long keys) {
@@ -164,7 +168,7 @@ class ChoiceTest {
     }
 
     private static String choose(PromiseReply... replies) {
-        return MasterSelection.chooseAmong(List.of(replies), HAD_MASTER)
+        return MasterSelection.chooseNewMaster(List.of(replies), HAD_MASTER)
                 .orElseThrow()
                 .getNodeId();
     }

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 class ElectionsTest {
     @Test
     void electionEndsIfItIsSupersededOrMostNodesAreGone() {
-        assertFalse(Elections.isObsolete(shard(1, 3), List.of(shard(2, 3)), 2, shard(2, 2)));
-        assertTrue(Elections.isObsolete(shard(1, 3), List.of(shard(2, 3)), 2, shard(3, 3)));
-        assertTrue(Elections.isObsolete(shard(1, 100), List.of(), 2, shard(2, 1)));
-        assertTrue(Elections.isObsolete(shard(1, 1), List.of(shard(2, 100)), 2, shard(2, 1)));
+        assertFalse(Elections.isElectionObsolete(shard(1, 3), List.of(shard(2, 3)), 2, shard(2, 2)));
+        assertTrue(Elections.isElectionObsolete(shard(1, 3), List.of(shard(2, 3)), 2, shard(3, 3)));
+        assertTrue(Elections.isElectionObsolete(shard(1, 100), List.of(), 2, shard(2, 1)));
+        assertTrue(Elections.isElectionObsolete(shard(1, 1), List.of(shard(2, 100)), 2, shard(2, 1)));
     }
 
     private static Shard shard(long epoch, int nodes) {

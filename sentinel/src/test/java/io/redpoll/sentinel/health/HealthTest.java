@@ -294,12 +294,12 @@ class HealthTest {
     void statusFromBeforeADisconnectIsNotUsed() {
         var shard = state.shard("a").orElseThrow();
         var replica = shard.replicas().getFirst();
-        assertNotNull(health.verdictFor(replica, shard).observation());
+        assertNotNull(health.verdictFor(replica, shard).freshObservation());
         network.kill("n3");
         pass(10);
-        assertNull(health.verdictFor(replica, shard).observation());
+        assertNull(health.verdictFor(replica, shard).freshObservation());
         network.refusing.clear();
-        msUntil(() -> health.verdictFor(replica, shard).observation() != null);
+        msUntil(() -> health.verdictFor(replica, shard).freshObservation() != null);
     }
 
     @Test

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 class ReplicationInfoTest {
     @Test
     void hashDependsOnlyOnReplicaAddresses() {
-        int hash = new ReplicationInfo("slave0:ip=a,port=1,offset=5\r\n").replicasHash();
+        int hash = new ReplicationInfo("slave0:ip=a,port=1,offset=5\r\n").replicaAddressesHash();
 
-        assertEquals(hash, new ReplicationInfo("slave0:ip=a,port=1,offset=6\r\n").replicasHash());
-        assertNotEquals(hash, new ReplicationInfo("slave0:ip=a,port=2,offset=5\r\n").replicasHash());
+        assertEquals(hash, new ReplicationInfo("slave0:ip=a,port=1,offset=6\r\n").replicaAddressesHash());
+        assertNotEquals(hash, new ReplicationInfo("slave0:ip=a,port=2,offset=5\r\n").replicaAddressesHash());
     }
 
     @Test

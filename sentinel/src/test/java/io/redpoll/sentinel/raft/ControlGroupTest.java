@@ -122,11 +122,11 @@ class ControlGroupTest {
                 var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
             Await.until("another member leads", () -> second.group.isLeader() || third.group.isLeader());
             second.group.keepOnlyMembers(members.subList(1, 3));
-            assertFalse(removed.group.isRemoved());
+            assertFalse(removed.group.isSelfRemoved());
 
             removed.network = _ -> {};
 
-            Await.until("it knows of its removal", removed.group::isRemoved);
+            Await.until("it knows of its removal", removed.group::isSelfRemoved);
             removed.group.close();
             assertEquals(3, removed.group.lastKnownPeers().size(), "it can still ask its former group");
         }
@@ -151,17 +151,17 @@ class ControlGroupTest {
                         _ -> fail("it is alone"),
                         RaftTiming.DEFAULT,
                         new Semaphore(2))) {
-            group.runGroupMoveWithNewId(() -> group.startAlone("first"));
+            group.switchGroupWithNewId(() -> group.startAlone("first"));
             assertThrows(
                     IOException.class,
-                    () -> group.runGroupMoveWithNewId(() -> {
+                    () -> group.switchGroupWithNewId(() -> {
                         throw new IOException("a refused move does not count");
                     }));
-            group.runGroupMoveWithNewId(() -> group.startAlone("second"));
-            assertThrows(IOException.class, () -> group.runGroupMoveWithNewId(() -> group.startAlone("third")));
-            assertTrue(group.selfAsPeer().belongsTo("second"));
+            group.switchGroupWithNewId(() -> group.startAlone("second"));
+            assertThrows(IOException.class, () -> group.switchGroupWithNewId(() -> group.startAlone("third")));
+            assertTrue(group.selfAsPeer().belongsToSentinel("second"));
             Await.until("it leads", group::isLeader);
-            group.runGroupMove(group::catchUp); // the recovery of the log keeps the id
+            group.runGroupSwitch(group::catchUpWithLeader); // the recovery of the log keeps the id
         }
     }
 
@@ -174,8 +174,8 @@ class ControlGroupTest {
                 1);
         var elsewhere = new HostAndPort("elsewhere", 1);
         var member = new Peer("0", SELF);
-        for (int i = 0; i <= RaftTransport.MOVED_ADDRESSES_MAX; i++) {
-            transport.pruneMovedAddresses(() -> List.of(member));
+        for (int i = 0; i <= RaftTransport.UPDATED_ADDRESSES_MAX; i++) {
+            transport.pruneUpdatedAddresses(() -> List.of(member));
             transport.updateAddress(new Peer(Integer.toString(i), elsewhere));
         }
         assertEquals(elsewhere, transport.withCurrentAddress(member).address());
@@ -201,11 +201,11 @@ class ControlGroupTest {
             var group = member.group;
             Await.until("it leads", group::isLeader);
 
-            group.runGroupMove(() -> {
+            group.runGroupSwitch(() -> {
                 group.suspend();
                 group.resume();
                 Await.until("it is elected", () -> group.leaderAddress().isPresent());
-                group.catchUp();
+                group.catchUpWithLeader();
                 assertFalse(group.isLeader());
             });
 
@@ -235,7 +235,7 @@ class ControlGroupTest {
     void proposalWithoutAMajorityFailsWithAClearMessage() throws Exception {
         var down = new HostAndPort("127.0.0.1", Ports.take());
         try (var member = new TestMember(directory, SELF, List.of(SELF, down))) {
-            var failure = assertThrows(IOException.class, member.group::catchUp);
+            var failure = assertThrows(IOException.class, member.group::catchUpWithLeader);
             var text = String.valueOf(failure.getMessage());
             assertTrue(text.startsWith("no majority of the sentinels answers: " + down + ": Connection refused"), text);
         }
@@ -259,7 +259,7 @@ class ControlGroupTest {
             Await.until("another one leads", () -> second.group.isLeader() || third.group.isLeader());
             var leader = second.group.isLeader() ? second.group : third.group;
             var successor = leader == second.group ? third.group : second.group;
-            successor.catchUp();
+            successor.catchUpWithLeader();
             behind.network = _ -> {};
 
             var candidate = Await.resultOf(
@@ -312,9 +312,9 @@ class ControlGroupTest {
         }
         Files.write(files.groupDirectory().resolve("current/raft-meta.conf"), new byte[0]);
 
-        assertEquals(Optional.empty(), files.setAsideIfDamaged());
+        assertEquals(Optional.empty(), files.quarantineIfDamaged());
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
-            member.group.catchUp();
+            member.group.catchUpWithLeader();
             assertEquals("a", member.group.state().sentinels().getFirst().getId());
         }
     }
@@ -328,7 +328,7 @@ class ControlGroupTest {
         }
         Files.move(files.groupDirectory().resolve("sm"), files.groupDirectory().resolve("sm.tmp20270101-000000_000"));
 
-        assertEquals(Optional.empty(), files.setAsideIfDamaged());
+        assertEquals(Optional.empty(), files.quarantineIfDamaged());
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             assertNotNull(member.group.division().getStateMachine().getLatestSnapshot());
             assertEquals("a", member.group.state().sentinels().getFirst().getId());
@@ -437,7 +437,7 @@ class ControlGroupTest {
             assertThrows(IOException.class, () -> Files.write(directory.resolve("other"), new byte[2 << 20]));
             var large = ControlEntry.newBuilder().setPart("x".repeat(200_000));
             assertThrows(IOException.class, () -> group.commitAndAwaitApplied(large));
-            assertFalse(group.isRemoved());
+            assertFalse(group.isSelfRemoved());
             assertEquals(1, group.state().sentinels().size());
 
             disk.resize(16);
@@ -473,7 +473,7 @@ class ControlGroupTest {
         try (var leader = new TestMember(directory, SELF, List.of(SELF));
                 var added = new TestMember(directory, other, List.of(SELF))) {
             added.group.changeMembers(List.of(Peer.founder(SELF)), List.of(Peer.founder(SELF), Peer.founder(other)));
-            added.group.catchUp();
+            added.group.catchUpWithLeader();
             assertNotNull(added.group.division().getStateMachine().getLatestSnapshot());
             assertEquals(leader.group.state().snapshot(), added.group.state().snapshot());
         }

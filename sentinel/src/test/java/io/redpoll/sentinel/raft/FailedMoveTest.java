@@ -71,7 +71,7 @@ class FailedMoveTest {
     private void failHalfWay(ControlGroup group) {
         assertThrows(
                 IOException.class,
-                () -> group.runGroupMoveWithNewId(() -> {
+                () -> group.switchGroupWithNewId(() -> {
                     group.startAlone(entry.getId());
                     throw new IOException("the masters are not in the new log");
                 }));

@@ -146,7 +146,7 @@ class ForgedMessagesTest {
                             .setJoin(SentinelEntry.newBuilder().setId("s" + i).setPort(i))),
                     i);
         }
-        Await.until("it leaves the group", member.group::isRemoved);
+        Await.until("it leaves the group", member.group::isSelfRemoved);
         assertEquals(StateLimits.SENTINELS_MAX, member.group.state().sentinels().size());
     }
 
@@ -222,7 +222,7 @@ class ForgedMessagesTest {
     @Test
     void formerAndNewMembersMustFitTheHeap() {
         var change = members();
-        for (int i = 0; i < StateLimits.PROCESS_WIDE.membersMax(); i++) {
+        for (int i = 0; i < StateLimits.PROCESS_WIDE.raftMembersMax(); i++) {
             change.getConfigurationEntryBuilder()
                     .addOldPeers(new Peer("p" + i, leader).toRaftPeer().getRaftPeerProto());
         }
@@ -235,8 +235,8 @@ class ForgedMessagesTest {
         var service = new RaftService(member.group.division().getRaftServer(), ControlState::empty, peer -> peer);
 
         assertRefused("too many elections", () -> {
-            for (long term = 1; term < StateLimits.PROCESS_WIDE.heapBytes() >> 10; term++) {
-                service.admitCandidacy(term);
+            for (long term = 1; term < StateLimits.PROCESS_WIDE.heapBudgetBytes() >> 10; term++) {
+                service.rateLimitCandidacy(term);
             }
         });
     }
@@ -246,7 +246,7 @@ class ForgedMessagesTest {
     void memberWithManyListsOfMembersIsRestarted() throws IOException {
         var machine = member.group.division().getStateMachine();
         var list = members().getConfigurationEntry();
-        for (long i = 0; i < StateLimits.PROCESS_WIDE.heapBytes() >> 11; i++) {
+        for (long i = 0; i < StateLimits.PROCESS_WIDE.heapBudgetBytes() >> 11; i++) {
             machine.event().notifyConfigurationChanged(1, i, list);
         }
 

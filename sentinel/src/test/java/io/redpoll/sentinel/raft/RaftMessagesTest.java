@@ -50,10 +50,10 @@ class RaftMessagesTest {
     @Test
     void onlyKnownIdsAreAdmittedBeyondTheLimit() throws IOException {
         var ids = new RaftIds(1);
-        ids.admit("first");
+        ids.addWithinHeapLimit("first");
         ids.addUnchecked("own");
-        assertThrows(IOException.class, () -> ids.admit("second"));
-        ids.admit("first");
-        ids.admit("own");
+        assertThrows(IOException.class, () -> ids.addWithinHeapLimit("second"));
+        ids.addWithinHeapLimit("first");
+        ids.addWithinHeapLimit("own");
     }
 }

@@ -36,7 +36,7 @@ class LoadHistoryTest {
                 .addAllKeys(figures)
                 .addAllBytes(figures)
                 .build();
-        return history.addReports(Map.of(master, LoadHistory.Report.of(shard, reply)), isQuiet)
+        return history.updateAndComputeLoads(Map.of(master, LoadHistory.Report.of(shard, reply)), isQuiet)
                 .processorShare(SLOT);
     }
 
@@ -78,7 +78,9 @@ class LoadHistoryTest {
         var figures = LongStream.range(0, HashSlot.COUNT).boxed().toList();
         var reply = SlotLoadsReply.newBuilder().addAllKeys(figures).addAllBytes(figures);
         var report = LoadHistory.Report.of(shard, reply.build());
-        assertEquals(1, report.ownLoads().getBytesCount());
-        assertEquals(SLOT, history.addReports(Map.of(master, report), true).byteCounts()[SLOT]);
+        assertEquals(1, report.ownedSlotLoads().getBytesCount());
+        assertEquals(
+                SLOT,
+                history.updateAndComputeLoads(Map.of(master, report), true).byteCounts()[SLOT]);
     }
 }

@@ -350,11 +350,11 @@ class ControlStateTest {
     @Test
     void globalCrashDetectionAppliesUnlessAMasterOverridesIt() {
         accept(ControlEntry.newBuilder().setMonitor(monitor("mymaster", 6379)));
-        assertTrue(shard().directives().detectsCrashes());
+        assertTrue(shard().directives().isCrashDetectionEnabled());
         accept(crashDetection(ControlState.ALL_SHARDS_NAME, Settings.Choice.NO));
-        assertFalse(shard().directives().detectsCrashes());
+        assertFalse(shard().directives().isCrashDetectionEnabled());
         accept(crashDetection("mymaster", Settings.Choice.YES));
-        assertTrue(shard().directives().detectsCrashes());
+        assertTrue(shard().directives().isCrashDetectionEnabled());
     }
 
     private static ControlEntry.Builder crashDetection(String name, Settings.Choice choice) {
@@ -399,8 +399,8 @@ class ControlStateTest {
         monitorNode("mymaster", 7, 6379);
         accept(learn("mymaster", 8, 6380));
 
-        assertEquals(Optional.of(shard()), state.shard("alias").flatMap(state::aliasTarget));
-        assertEquals(Optional.of(shard()), state.shardOf(id(7)));
+        assertEquals(Optional.of(shard()), state.shard("alias").flatMap(state::aliasedShard));
+        assertEquals(Optional.of(shard()), state.shardOfNode(id(7)));
     }
 
     @Test
@@ -409,8 +409,8 @@ class ControlStateTest {
         accept(learn("former", 8, 6380));
         monitorNode("mymaster", 8, 6381);
 
-        assertEquals(Optional.empty(), state.aliasTarget(shard()));
-        assertEquals(Optional.of(shard()), state.shardOf(id(8)));
+        assertEquals(Optional.empty(), state.aliasedShard(shard()));
+        assertEquals(Optional.of(shard()), state.shardOfNode(id(8)));
     }
 
     @Test
@@ -421,7 +421,7 @@ class ControlStateTest {
         accept(ControlEntry.newBuilder()
                 .setIdentify(IdentifyShard.newBuilder().setShard("mymaster").setId(id(9))));
 
-        assertEquals(Optional.empty(), state.aliasTarget(shard()));
+        assertEquals(Optional.empty(), state.aliasedShard(shard()));
     }
 
     private void monitorNode(String name, int node, int port) {

@@ -239,7 +239,7 @@ class StateLimitsTest {
                     .state();
         }
         var copy = ControlState.empty();
-        for (var entry : state.toMergeEntries()) {
+        for (var entry : state.toMergeLogEntries()) {
             assertTrue(entry.getSerializedSize() < 64 << 10);
             copy = copy.apply(entry).state();
         }
@@ -283,7 +283,7 @@ class StateLimitsTest {
             return entry;
         });
 
-        long bytesMax = SMALL.heapBytes() * HeapBudget.PEERS.bytesMax() / HeapBudget.COMMANDS.bytesMax();
+        long bytesMax = SMALL.heapBudgetBytes() * HeapBudget.PEERS.bytesMax() / HeapBudget.COMMANDS.bytesMax();
         assertTrue(state.map().getSerializedSize() + ParsedSize.of(state.map()) <= bytesMax);
     }
 
@@ -400,7 +400,7 @@ class StateLimitsTest {
     private int fill(IntFunction<ControlEntry.Builder> entries) {
         for (int i = 0; i < 100; i++) {
             var entry = entries.apply(i).build();
-            assertTrue(StateLimits.addsData(entry));
+            assertTrue(StateLimits.mayGrowState(entry));
             if (SMALL.leaderRefusalReason(state, entry).isPresent()) {
                 return i;
             }

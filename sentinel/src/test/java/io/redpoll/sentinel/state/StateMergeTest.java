@@ -39,7 +39,7 @@ class StateMergeTest {
 
     @Test
     void editedFileTakesEffectAndUndoesNoOtherSetting() throws IOException {
-        var settings = merge(STRICT, NEW).settings("m");
+        var settings = merge(STRICT, NEW).settingsOfShard("m");
         assertEquals(100, settings.getDownAfterMs());
         assertEquals(3, settings.getQuorum());
         assertEquals(7, settings.getParallelSyncs());

@@ -53,7 +53,7 @@ class VoterChangeTest {
         assertVoters(2, 1, 2, 3);
         accept(report(1, 1, 3));
         assertVoters(1, 1, 3);
-        assertTrue(state.shardOf(id(2)).isEmpty());
+        assertTrue(state.shardOfNode(id(2)).isEmpty());
     }
 
     @Test
@@ -108,9 +108,9 @@ class VoterChangeTest {
     @Test
     void voterMovesToAnotherShardAfterTheConfirmation() {
         accept(replicate(2, 4));
-        assertEquals(name, state.shardOf(id(2)).orElseThrow().name());
+        assertEquals(name, state.shardOfNode(id(2)).orElseThrow().name());
         accept(report(1, 1, 3));
-        assertEquals("shard-2", state.shardOf(id(2)).orElseThrow().name());
+        assertEquals("shard-2", state.shardOfNode(id(2)).orElseThrow().name());
         refuse("the nodes have left", cancel(2));
     }
 
@@ -166,7 +166,7 @@ class VoterChangeTest {
         accept(ControlEntry.newBuilder().setAdmit(node(5, 2)));
         assertVoters(2, 1, 2, 3);
         accept(ControlEntry.newBuilder().setLocate(Locate.newBuilder().setNode(node(2, 9))));
-        assertFalse(shard().isLeaving(id(2)));
+        assertFalse(shard().isLeavingVoter(id(2)));
 
         accept(markDown(3));
         accept(ControlEntry.newBuilder().setAdmit(node(6, 3)));
