@@ -70,38 +70,38 @@ public final class ClusterCli {
     }
 
     static int run(Terminal terminal, String... args) {
-        var line = new CommandLine(new ClusterCli());
-        line.addSubcommand(new CreateCommand(terminal));
-        line.addSubcommand(new CheckCommand(terminal));
-        line.addSubcommand(new InfoCommand(terminal));
-        line.addSubcommand(new NodesCommand(terminal));
-        line.addSubcommand(new TopCommand(terminal));
-        line.addSubcommand(new KeysCommand(terminal));
-        line.addSubcommand(new SlowlogCommand(terminal));
-        line.addSubcommand(new ConsoleCommand(terminal));
-        line.addSubcommand(new FailoverCommand(terminal));
-        line.addSubcommand(new AddCommand(terminal));
-        line.addSubcommand(new RemoveCommand(terminal));
-        line.addSubcommand(new ReplaceCommand(terminal));
-        line.addSubcommand(new ForgetCommand(terminal));
-        line.addSubcommand(new ReshardCommand(terminal));
-        line.addSubcommand(new RebalanceCommand(terminal));
-        line.addSubcommand(new AdoptCommand(terminal));
-        line.addSubcommand(SentinelsCommand.createCommandLine(terminal));
-        line.addSubcommand(new BackupCommand(terminal));
-        line.addSubcommand(new RestoreCommand(terminal));
-        line.addSubcommand(new ImportCommand(terminal));
-        line.addSubcommand(new AofCommand(terminal));
-        line.addSubcommand(new RdbCommand(terminal));
-        line.addSubcommand(new CommandLine(new CallCommand(terminal)).setStopAtPositional(true));
-        line.registerConverter(HostAndPort.class, AddressParser::parse);
-        line.registerConverter(SourceAddress.class, SourceAddress::parse);
-        line.setColorScheme(CommandLine.Help.defaultColorScheme(terminal.isInteractive() ? Ansi.ON : Ansi.OFF));
-        line.setUsageHelpWidth(100);
-        line.setCaseInsensitiveEnumValuesAllowed(true);
-        line.setOut(terminal.out());
-        line.setErr(terminal.err());
-        line.setExecutionExceptionHandler((e, command, parsed) -> {
+        var commandLine = new CommandLine(new ClusterCli());
+        commandLine.addSubcommand(new CreateCommand(terminal));
+        commandLine.addSubcommand(new CheckCommand(terminal));
+        commandLine.addSubcommand(new InfoCommand(terminal));
+        commandLine.addSubcommand(new NodesCommand(terminal));
+        commandLine.addSubcommand(new TopCommand(terminal));
+        commandLine.addSubcommand(new KeysCommand(terminal));
+        commandLine.addSubcommand(new SlowlogCommand(terminal));
+        commandLine.addSubcommand(new ConsoleCommand(terminal));
+        commandLine.addSubcommand(new FailoverCommand(terminal));
+        commandLine.addSubcommand(new AddCommand(terminal));
+        commandLine.addSubcommand(new RemoveCommand(terminal));
+        commandLine.addSubcommand(new ReplaceCommand(terminal));
+        commandLine.addSubcommand(new ForgetCommand(terminal));
+        commandLine.addSubcommand(new ReshardCommand(terminal));
+        commandLine.addSubcommand(new RebalanceCommand(terminal));
+        commandLine.addSubcommand(new AdoptCommand(terminal));
+        commandLine.addSubcommand(SentinelsCommand.createCommandLine(terminal));
+        commandLine.addSubcommand(new BackupCommand(terminal));
+        commandLine.addSubcommand(new RestoreCommand(terminal));
+        commandLine.addSubcommand(new ImportCommand(terminal));
+        commandLine.addSubcommand(new AofCommand(terminal));
+        commandLine.addSubcommand(new RdbCommand(terminal));
+        commandLine.addSubcommand(new CommandLine(new CallCommand(terminal)).setStopAtPositional(true));
+        commandLine.registerConverter(HostAndPort.class, AddressParser::parse);
+        commandLine.registerConverter(SourceAddress.class, SourceAddress::parse);
+        commandLine.setColorScheme(CommandLine.Help.defaultColorScheme(terminal.isInteractive() ? Ansi.ON : Ansi.OFF));
+        commandLine.setUsageHelpWidth(100);
+        commandLine.setCaseInsensitiveEnumValuesAllowed(true);
+        commandLine.setOut(terminal.out());
+        commandLine.setErr(terminal.err());
+        commandLine.setExecutionExceptionHandler((e, command, parsed) -> {
             if (!(e instanceof OperatorException)) {
                 throw e;
             }
@@ -109,9 +109,9 @@ public final class ClusterCli {
             return CommandLine.ExitCode.SOFTWARE;
         });
         if (args.length == 0) {
-            line.usage(terminal.out());
+            commandLine.usage(terminal.out());
             return CommandLine.ExitCode.USAGE;
         }
-        return line.execute(args);
+        return commandLine.execute(args);
     }
 }

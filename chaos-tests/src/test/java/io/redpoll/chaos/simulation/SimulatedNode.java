@@ -261,7 +261,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public void holdCommands() {}
+    public void pauseCommandsForRoleChange() {}
 
     @Override
     public void onElected() {}
@@ -308,7 +308,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     public void onMasterAssigned(Master master) {}
 
     @Override
-    public boolean tryKeepLink(Master master) {
+    public boolean keepLinkIfSameMaster(Master master) {
         return link != null && link.master().hasSameAddress(master);
     }
 
@@ -504,7 +504,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public long usedMemory() {
+    public long usedMemoryBytes() {
         return 0;
     }
 
@@ -542,7 +542,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public boolean backUpUnrelatedData(Master master) {
+    public boolean tryBackUpUnrelatedData(Master master) {
         return false;
     }
 
@@ -568,7 +568,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
             }
 
             @Override
-            public boolean replaceData() {
+            public boolean tryReplaceData() {
                 try {
                     SimulatedNode.this.replace(received.toString(), welcome.getStartOffset(), history);
                     return true;
@@ -630,7 +630,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     /// An I/O error ends the process here, because it concerns the append-only file.
     @Override
-    public boolean rollBackTo(long position) {
+    public boolean tryRollBackTo(long position) {
         try {
             return cutFileTo(position);
         } catch (IOException fatal) {

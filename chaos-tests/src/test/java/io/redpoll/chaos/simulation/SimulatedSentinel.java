@@ -200,12 +200,12 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     }
 
     @Override
-    public String id() {
+    public String sentinelId() {
         return id;
     }
 
     @Override
-    public ControlState state() {
+    public ControlState controlState() {
         return cluster.state();
     }
 
@@ -226,7 +226,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
 
     /// Strict mode must be safe without write leases, so the election does not wait for them.
     @Override
-    public long leaseExpiryNs(Shard before, long renewedAtNs) {
+    public long formerLeasesExpiryNs(Shard before, long renewedAtNs) {
         return world.nowNs();
     }
 

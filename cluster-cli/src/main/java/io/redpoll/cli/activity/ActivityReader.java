@@ -18,8 +18,8 @@ public final class ActivityReader implements AutoCloseable {
     private static final int TIMEOUT_MS = 2_000;
 
     private final Credentials credentials;
-    private final Map<String, ServerConnection> connections = new ConcurrentHashMap<>();
-    private final Map<String, Counters> lastCounters = new ConcurrentHashMap<>();
+    private final Map<String, ServerConnection> connectionByNodeId = new ConcurrentHashMap<>();
+    private final Map<String, Counters> lastCountersByNodeId = new ConcurrentHashMap<>();
 
     public ActivityReader(Credentials credentials) {
         this.credentials = credentials;
@@ -29,40 +29,44 @@ public final class ActivityReader implements AutoCloseable {
     /// restarted, or is asked for the first time. Nodes that are down are missing.
     public Map<String, ActivityStats> readActivityByNode(ClusterView view) {
         var activities = new ConcurrentHashMap<String, ActivityStats>();
-        var answering = view.map().getNodesList().stream()
+        var reachableNodes = view.map().getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)
                 .toList();
-        var removedNodes = new HashSet<>(connections.keySet());
-        answering.forEach(node -> removedNodes.remove(node.getId()));
-        removedNodes.forEach(this::disconnect);
-        lastCounters
+        var nodeIdsToDisconnect = new HashSet<>(connectionByNodeId.keySet());
+        reachableNodes.forEach(node -> nodeIdsToDisconnect.remove(node.getId()));
+        nodeIdsToDisconnect.forEach(this::disconnect);
+        lastCountersByNodeId
                 .keySet()
                 .retainAll(
                         view.map().getNodesList().stream().map(NodeEntry::getId).toList());
-        Parallel.askAll(answering, node -> readNode(node, activities));
+        Parallel.mapInParallel(reachableNodes, node -> tryReadNodeActivity(node, activities));
         return activities;
     }
 
-    private boolean readNode(NodeEntry node, Map<String, ActivityStats> to) {
+    private boolean tryReadNodeActivity(NodeEntry node, Map<String, ActivityStats> activityByNodeId) {
         try {
-            var connection = connections.get(node.getId());
+            var connection = connectionByNodeId.get(node.getId());
             if (connection == null) {
                 connection = new ServerConnection(HostAndPort.of(node), credentials, TIMEOUT_MS);
-                connections.put(node.getId(), connection);
+                connectionByNodeId.put(node.getId(), connection);
             }
             var counters = Counters.read(connection);
-            var before = lastCounters.put(node.getId(), counters);
-            to.put(node.getId(), before == null ? ActivityStats.UNKNOWN : ActivityStats.between(before, counters));
+            var previousCounters = lastCountersByNodeId.put(node.getId(), counters);
+            activityByNodeId.put(
+                    node.getId(),
+                    previousCounters == null
+                            ? ActivityStats.UNKNOWN
+                            : ActivityStats.between(previousCounters, counters));
             return true;
         } catch (OperatorException slow) {
             disconnect(node.getId());
-            to.put(node.getId(), ActivityStats.UNKNOWN);
+            activityByNodeId.put(node.getId(), ActivityStats.UNKNOWN);
             return false;
         }
     }
 
     private void disconnect(String nodeId) {
-        var connection = connections.remove(nodeId);
+        var connection = connectionByNodeId.remove(nodeId);
         if (connection != null) {
             connection.close();
         }
@@ -70,6 +74,6 @@ public final class ActivityReader implements AutoCloseable {
 
     @Override
     public void close() {
-        connections.values().forEach(ServerConnection::close);
+        connectionByNodeId.values().forEach(ServerConnection::close);
     }
 }

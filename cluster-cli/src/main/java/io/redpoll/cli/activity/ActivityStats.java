@@ -8,8 +8,8 @@ import java.util.TreeMap;
 
 /// What one or several nodes did during a period.
 ///
-/// @param commands calls and processor time by command, as totals for the period
-public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime> commands) {
+/// @param timeByCommand calls and processor time by command, as totals for the period
+public record ActivityStats(Map<Metric, Double> valueByMetric, Map<String, CommandTime> timeByCommand) {
     public static final ActivityStats NONE = new ActivityStats(Map.of(), Map.of());
 
     /// The activity of a node that is running, but has not sent its counters in time. All values are NaN, and so is any
@@ -26,12 +26,14 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
 
     /// What a node did between two readings of its counters; unknown if it was restarted in between.
     public static ActivityStats between(Counters before, Counters after) {
-        double seconds = (after.readAtNs() - before.readAtNs()) / 1e9;
-        if (seconds <= 0
-                || !before.info().getOrDefault("run_id", "").equals(after.info().getOrDefault("run_id", ""))) {
+        double elapsedSeconds = (after.readAtNs() - before.readAtNs()) / 1e9;
+        if (elapsedSeconds <= 0
+                || !before.infoFields()
+                        .getOrDefault("run_id", "")
+                        .equals(after.infoFields().getOrDefault("run_id", ""))) {
             return UNKNOWN;
         }
-        var rates = new Rates(before, after, seconds);
+        var rates = new Rates(before, after, elapsedSeconds);
         var values = new EnumMap<Metric, Double>(Metric.class);
         values.put(Metric.OPERATIONS, rates.perSecond("total_commands_processed"));
         values.put(Metric.MEMORY, after.infoNumber("used_memory"));
@@ -46,50 +48,50 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
         return new ActivityStats(values, commandTimesBetween(before, after));
     }
 
-    private record Rates(Counters before, Counters after, double seconds) {
-        double perSecond(String counter) {
-            return Math.max(0, after.infoNumber(counter) - before.infoNumber(counter)) / seconds;
+    private record Rates(Counters before, Counters after, double elapsedSeconds) {
+        double perSecond(String counterName) {
+            return Math.max(0, after.infoNumber(counterName) - before.infoNumber(counterName)) / elapsedSeconds;
         }
     }
 
     private static Map<Metric, Double> latencyPercentiles(Counters before, Counters after) {
-        var counts = new TreeMap<Long, Long>();
-        long total = 0;
+        var countByBucket = new TreeMap<Long, Long>();
+        long totalCount = 0;
         for (var bucket : after.latencyHistogram().entrySet()) {
             long count = bucket.getValue() - before.latencyHistogram().getOrDefault(bucket.getKey(), 0L);
-            counts.put(bucket.getKey(), count);
-            total += count;
+            countByBucket.put(bucket.getKey(), count);
+            totalCount += count;
         }
-        if (total <= 0) {
+        if (totalCount <= 0) {
             return Map.of();
         }
         return Map.of(
                 Metric.P50,
-                percentile(counts, total, 0.5),
+                percentile(countByBucket, totalCount, 0.5),
                 Metric.P99,
-                percentile(counts, total, 0.99),
+                percentile(countByBucket, totalCount, 0.99),
                 Metric.P999,
-                percentile(counts, total, 0.999));
+                percentile(countByBucket, totalCount, 0.999));
     }
 
-    private static double percentile(TreeMap<Long, Long> counts, long total, double fraction) {
-        long wanted = (long) Math.ceil(total * fraction);
-        long seen = 0;
-        for (var bucket : counts.entrySet()) {
-            seen += bucket.getValue();
-            if (seen >= wanted) {
+    private static double percentile(TreeMap<Long, Long> countByBucket, long totalCount, double fraction) {
+        long targetRank = (long) Math.ceil(totalCount * fraction);
+        long cumulativeCount = 0;
+        for (var bucket : countByBucket.entrySet()) {
+            cumulativeCount += bucket.getValue();
+            if (cumulativeCount >= targetRank) {
                 return bucket.getKey();
             }
         }
-        return counts.lastKey();
+        return countByBucket.lastKey();
     }
 
     private static Map<String, CommandTime> commandTimesBetween(Counters before, Counters after) {
         var commands = new HashMap<String, CommandTime>();
-        after.commands().forEach((name, time) -> {
-            var used = time.minus(before.commands().getOrDefault(name, CommandTime.NONE));
-            if (used.calls() > 0) {
-                commands.put(name, used);
+        after.timeByCommand().forEach((name, time) -> {
+            var timeDelta = time.minus(before.timeByCommand().getOrDefault(name, CommandTime.NONE));
+            if (timeDelta.callCount() > 0) {
+                commands.put(name, timeDelta);
             }
         });
         return commands;
@@ -100,17 +102,17 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
     }
 
     public double value(Metric metric) {
-        return values.getOrDefault(metric, 0.0);
+        return valueByMetric.getOrDefault(metric, 0.0);
     }
 
     /// The combined activity of this and `other`.
     public ActivityStats plus(ActivityStats other) {
         var sum = new EnumMap<Metric, Double>(Metric.class);
         for (var metric : Metric.values()) {
-            sum.put(metric, metric.combine(value(metric), other.value(metric)));
+            sum.put(metric, metric.combineAcrossNodes(value(metric), other.value(metric)));
         }
-        var all = new HashMap<>(commands);
-        other.commands.forEach((name, time) -> all.merge(name, time, CommandTime::plus));
-        return new ActivityStats(sum, all);
+        var mergedCommandTimes = new HashMap<>(timeByCommand);
+        other.timeByCommand.forEach((name, time) -> mergedCommandTimes.merge(name, time, CommandTime::plus));
+        return new ActivityStats(sum, mergedCommandTimes);
     }
 }

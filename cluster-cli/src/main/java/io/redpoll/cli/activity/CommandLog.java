@@ -30,25 +30,25 @@ public final class CommandLog {
         LARGE_REPLY("replyBytes", "COMMANDLOG GET %d large-reply");
 
         /// The JSON field name for an entry's amount.
-        private final String amountFieldName;
+        private final String jsonFieldName;
 
-        private final String commandFormat;
+        private final String fetchCommandFormat;
 
-        Reason(String amountFieldName, String commandFormat) {
-            this.amountFieldName = amountFieldName;
-            this.commandFormat = commandFormat;
+        Reason(String jsonFieldName, String fetchCommandFormat) {
+            this.jsonFieldName = jsonFieldName;
+            this.fetchCommandFormat = fetchCommandFormat;
         }
     }
 
     /// A command that a node has recorded.
     ///
-    /// @param atSeconds when it was recorded, in seconds since 1970
+    /// @param unixTimeSeconds when it was recorded, in seconds since 1970
     /// @param durationUsOrBytes its duration in microseconds, or its size in bytes
     /// @param command the command with its arguments, which the node has shortened
     public record Entry(
             Reason reason,
             HostAndPort node,
-            long atSeconds,
+            long unixTimeSeconds,
             long durationUsOrBytes,
             String command,
             String clientAddress,
@@ -56,8 +56,8 @@ public final class CommandLog {
         public ObjectNode toJson() {
             return Json.newObject()
                     .put("node", node.displayText())
-                    .put("time", atSeconds)
-                    .put(reason.amountFieldName, durationUsOrBytes)
+                    .put("time", unixTimeSeconds)
+                    .put(reason.jsonFieldName, durationUsOrBytes)
                     .put("command", command)
                     .put("client", clientAddress)
                     .put("clientName", clientName);
@@ -67,12 +67,12 @@ public final class CommandLog {
     /// The entries of all nodes that have answered.
     ///
     /// @param entries the latest first
-    public record Found(List<Entry> entries, SilentNodes silentNodes) {
+    public record Found(List<Entry> entries, SilentNodes unresponsiveNodes) {
         public ObjectNode toJson() {
             var root = Json.newObject();
             var list = root.putArray("entries");
             entries.forEach(entry -> list.add(entry.toJson()));
-            silentNodes.addTo(root);
+            unresponsiveNodes.addToJson(root);
             return root;
         }
     }
@@ -82,33 +82,33 @@ public final class CommandLog {
     /// Reads the latest entries from all nodes.
     ///
     /// @throws OperatorException if the user is not allowed to read them
-    public static Found readFromAllNodes(ClusterView view, Credentials credentials, int count, Reason... reasons) {
-        var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
-        var entries = Parallel.askAll(view.map().getNodesList(), node -> {
+    public static Found readFromAllNodes(ClusterView view, Credentials credentials, int entriesMax, Reason... reasons) {
+        var unresponsiveNodes = ConcurrentHashMap.<HostAndPort>newKeySet();
+        var entries = Parallel.mapInParallel(view.map().getNodesList(), node -> {
                     var address = HostAndPort.of(node);
-                    var found = view.status(node.getId()) == null
+                    var nodeEntries = view.status(node.getId()) == null
                             ? null
-                            : readFromNode(address, credentials, count, reasons);
-                    if (found == null) {
-                        silent.add(address);
+                            : readFromNode(address, credentials, entriesMax, reasons);
+                    if (nodeEntries == null) {
+                        unresponsiveNodes.add(address);
                     }
-                    return found == null ? List.<Entry>of() : found;
+                    return nodeEntries == null ? List.<Entry>of() : nodeEntries;
                 })
                 .stream()
                 .flatMap(List::stream)
-                .sorted(Comparator.comparingLong(Entry::atSeconds).reversed())
-                .limit(count)
+                .sorted(Comparator.comparingLong(Entry::unixTimeSeconds).reversed())
+                .limit(entriesMax)
                 .toList();
-        return new Found(entries, SilentNodes.of(silent));
+        return new Found(entries, SilentNodes.of(unresponsiveNodes));
     }
 
     /// The entries of one node; null if it does not answer.
     private static @Nullable List<Entry> readFromNode(
-            HostAndPort node, Credentials credentials, int count, Reason... reasons) {
+            HostAndPort node, Credentials credentials, int entriesMax, Reason... reasons) {
         var entries = new ArrayList<Entry>();
-        try (var resp = new ServerConnection(node, credentials)) {
+        try (var connection = new ServerConnection(node, credentials)) {
             for (var reason : reasons) {
-                readEntries(resp, count, reason, entries);
+                readEntries(connection, entriesMax, reason, entries);
             }
         } catch (NoAnswerException e) {
             return null;
@@ -116,26 +116,28 @@ public final class CommandLog {
         return entries;
     }
 
-    private static void readEntries(ServerConnection resp, int count, Reason reason, List<Entry> to) {
-        var reply = resp.callBytes(
+    private static void readEntries(
+            ServerConnection connection, int entriesMax, Reason reason, List<Entry> collectedEntries) {
+        var reply = connection.callForBinaryReply(
                 TIMEOUT_MS,
-                Stream.of(reason.commandFormat.formatted(count).split(" ", -1))
+                Stream.of(reason.fetchCommandFormat.formatted(entriesMax).split(" ", -1))
                         .map(word -> word.getBytes(US_ASCII))
                         .toList());
         if (!(reply instanceof List<?> entries)) {
-            throw new OperatorException(resp.address().displayText() + " does not show its log of commands: " + reply);
+            throw new OperatorException(
+                    connection.address().displayText() + " does not show its log of commands: " + reply);
         }
-        for (var each : entries) {
-            if (each instanceof List<?> fields
+        for (var rawEntry : entries) {
+            if (rawEntry instanceof List<?> fields
                     && fields.size() > 5
-                    && fields.get(1) instanceof Long at
-                    && fields.get(2) instanceof Long amount
+                    && fields.get(1) instanceof Long unixTimeSeconds
+                    && fields.get(2) instanceof Long durationUsOrBytes
                     && fields.get(3) instanceof List<?> command) {
-                to.add(new Entry(
+                collectedEntries.add(new Entry(
                         reason,
-                        resp.address(),
-                        at,
-                        amount,
+                        connection.address(),
+                        unixTimeSeconds,
+                        durationUsOrBytes,
                         command.stream().map(CommandLog::displayText).collect(Collectors.joining(" ")),
                         displayText(fields.get(4)),
                         displayText(fields.get(5))));

@@ -8,8 +8,8 @@ import java.util.Base64;
 /// The name of a key, for display and for JSON. Keys and values can contain any bytes.
 ///
 /// @param displayText the name for display, see [#displayText(byte[])]
-/// @param urlSafeId an unambiguous text for use in URLs
-public record KeyName(String displayText, String urlSafeId) {
+/// @param base64UrlKey an unambiguous text for use in URLs
+public record KeyName(String displayText, String base64UrlKey) {
     public static KeyName of(byte[] key) {
         return new KeyName(
                 displayText(key), Base64.getUrlEncoder().withoutPadding().encodeToString(key));
@@ -54,10 +54,10 @@ public record KeyName(String displayText, String urlSafeId) {
         return Character.isISOControl(character) || Character.getType(character) == Character.FORMAT;
     }
 
-    /// Decodes an `id` to the bytes of the key.
+    /// Decodes an `base64UrlKey` to the bytes of the key.
     ///
     /// @throws IllegalArgumentException if the id is not valid
-    public static byte[] decodeId(String id) {
-        return Base64.getUrlDecoder().decode(id);
+    public static byte[] decodeBase64UrlKey(String base64UrlKey) {
+        return Base64.getUrlDecoder().decode(base64UrlKey);
     }
 }

@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 public final class KeyScan {
     /// Number of keys that one SCAN returns. The node runs the commands for these keys in groups, and serves its other
     /// clients in between.
-    private static final String SCAN_COUNT = "256";
+    private static final String SCAN_BATCH_SIZE = "256";
 
     /// Elements of a collection that are measured to estimate its size.
     private static final String MEMORY_USAGE_SAMPLES = "5";
 
     private static final int TIMEOUT_MS = 10_000;
-    private static final Comparator<ScannedKey> BY_RANK = Comparator.comparingLong(ScannedKey::rank);
+    private static final Comparator<ScannedKey> BY_SORT_SCORE = Comparator.comparingLong(ScannedKey::sortScore);
 
     /// Which keys are wanted.
     public enum Order {
@@ -47,15 +47,16 @@ public final class KeyScan {
     /// A key and its size.
     ///
     /// @param ttlMs −1 if the key does not expire
-    /// @param rank the size in bytes or the negated time of expiry, depending on the [Order]
-    public record ScannedKey(KeyName key, HostAndPort node, String type, long bytes, long ttlMs, long rank) {}
+    /// @param sortScore the size in bytes or the negated time of expiry, depending on the [Order]
+    public record ScannedKey(
+            KeyName key, HostAndPort node, String type, long memoryBytes, long ttlMs, long sortScore) {}
 
     /// The result of a search.
     ///
     /// @param keys the highest rank first
     /// @param refusedKeyCount the number of keys that the user is not allowed to read, or that have just moved to
     ///     another shard
-    public record Found(List<ScannedKey> keys, long refusedKeyCount, SilentNodes silentNodes) {}
+    public record Found(List<ScannedKey> keys, long refusedKeyCount, SilentNodes unresponsiveNodes) {}
 
     /// Error replies that concern only one key, so the search continues with the next key.
     private static final Pattern REFUSED_KEY_ERROR =
@@ -66,8 +67,8 @@ public final class KeyScan {
     private final int resultsMax;
     private final AtomicLong scannedKeyCount = new AtomicLong();
     private final AtomicLong refusedKeyCount = new AtomicLong();
-    private final Set<HostAndPort> silentNodes = ConcurrentHashMap.newKeySet();
-    private final PriorityQueue<ScannedKey> topKeys = new PriorityQueue<>(BY_RANK);
+    private final Set<HostAndPort> unresponsiveNodes = ConcurrentHashMap.newKeySet();
+    private final PriorityQueue<ScannedKey> topKeys = new PriorityQueue<>(BY_SORT_SCORE);
 
     private KeyScan(Credentials credentials, Order order, int resultsMax) {
         this.credentials = credentials;
@@ -77,26 +78,27 @@ public final class KeyScan {
 
     /// Examines all keys, and returns the first ones in this order.
     ///
-    /// @param progress called once a second with the number of keys so far and the result for them
+    /// @param progressListener called once a second with the number of keys so far and the result for them
     public static Found search(
             ClusterView view,
             Credentials credentials,
             Order order,
-            int count,
-            BiConsumer<Long, List<ScannedKey>> progress) {
-        var search = new KeyScan(credentials, order, count);
+            int resultsMax,
+            BiConsumer<Long, List<ScannedKey>> progressListener) {
+        var search = new KeyScan(credentials, order, resultsMax);
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : view.map().getShardsList()) {
                 if (shard.getSlotsCount() > 0) {
                     nodeToScan(view, shard)
                             .ifPresentOrElse(
                                     source -> tasks.submit(() -> search.scanNode(source)),
-                                    () -> search.silentNodes.add(view.address(shard.getMaster())));
+                                    () -> search.unresponsiveNodes.add(view.address(shard.getMaster())));
                 }
             }
-            tasks.awaitAll(() -> progress.accept(search.scannedKeyCount.get(), search.sortedTopKeys()));
+            tasks.awaitAll(() -> progressListener.accept(search.scannedKeyCount.get(), search.sortedTopKeys()));
         }
-        return new Found(search.sortedTopKeys(), search.refusedKeyCount.get(), SilentNodes.of(search.silentNodes));
+        return new Found(
+                search.sortedTopKeys(), search.refusedKeyCount.get(), SilentNodes.of(search.unresponsiveNodes));
     }
 
     /// A replica that has all data, or else the master; empty if none answers.
@@ -108,75 +110,77 @@ public final class KeyScan {
                 .map(view::address);
     }
 
-    private static boolean isCaughtUp(@Nullable StatusReply replica) {
-        return replica != null && replica.getLinkUp() && replica.getCaughtUp();
+    private static boolean isCaughtUp(@Nullable StatusReply replicaStatus) {
+        return replicaStatus != null && replicaStatus.getLinkUp() && replicaStatus.getCaughtUp();
     }
 
     private synchronized List<ScannedKey> sortedTopKeys() {
-        return topKeys.stream().sorted(BY_RANK.reversed()).toList();
+        return topKeys.stream().sorted(BY_SORT_SCORE.reversed()).toList();
     }
 
     private boolean scanNode(HostAndPort node) {
-        try (var resp = new ServerConnection(node, credentials)) {
-            resp.call(List.of("READONLY"));
+        try (var connection = new ServerConnection(node, credentials)) {
+            connection.call(List.of("READONLY"));
             var cursor = "0".getBytes(US_ASCII);
             do {
-                long beganNs = System.nanoTime();
-                var reply =
-                        resp.callBytes(TIMEOUT_MS, List.of(Pipeline.toArguments("SCAN", cursor, "COUNT", SCAN_COUNT)));
+                long batchStartNs = System.nanoTime();
+                var reply = connection.callForBinaryReply(
+                        TIMEOUT_MS, List.of(Pipeline.toArguments("SCAN", cursor, "COUNT", SCAN_BATCH_SIZE)));
                 if (!(reply instanceof List<?> parts
-                        && parts.getFirst() instanceof byte[] next
+                        && parts.getFirst() instanceof byte[] nextCursor
                         && parts.getLast() instanceof List<?> keys)) {
                     throw new OperatorException(node.displayText() + " refused to list its keys: " + reply);
                 }
-                measureKeys(resp, keys.stream().map(key -> (byte[]) key).toList());
-                cursor = next;
-                LockSupport.parkNanos(System.nanoTime() - beganNs);
+                measureAndKeepTopKeys(
+                        connection, keys.stream().map(key -> (byte[]) key).toList());
+                cursor = nextCursor;
+                LockSupport.parkNanos(System.nanoTime() - batchStartNs);
             } while (!new String(cursor, US_ASCII).equals("0") && !Thread.interrupted());
             return true;
         } catch (NoAnswerException e) {
-            silentNodes.add(node);
+            unresponsiveNodes.add(node);
             return false;
         }
     }
 
-    private void measureKeys(ServerConnection resp, List<byte[]> keys) {
+    private void measureAndKeepTopKeys(ServerConnection connection, List<byte[]> keys) {
         for (var key : keys) {
             if (order == Order.LARGEST) {
-                sendMemoryUsage(resp, key);
+                sendMemoryUsage(connection, key);
             } else {
-                resp.send(Pipeline.toArguments("PEXPIRETIME", key));
+                connection.send(Pipeline.toArguments("PEXPIRETIME", key));
             }
         }
-        var replies = resp.readReplies(keys.size());
+        var replies = connection.readReplies(keys.size());
         scannedKeyCount.addAndGet(keys.size());
-        long lowest = rankThreshold();
+        long scoreToBeat = scoreToEnterTopKeys();
         for (int i = 0; i < keys.size(); i++) {
             if (replies.get(i) instanceof String refusal) {
                 if (REFUSED_KEY_ERROR.matcher(refusal).matches()) {
                     refusedKeyCount.incrementAndGet();
                     continue;
                 }
-                throw new OperatorException(resp.address().displayText() + ": " + refusal.replace("(error) ", ""));
+                throw new OperatorException(
+                        connection.address().displayText() + ": " + refusal.replace("(error) ", ""));
             }
-            if (replies.get(i) instanceof Long amount && amount >= 0) {
-                long rank = order == Order.LARGEST ? amount : -amount;
-                if (rank > lowest) {
-                    addToTopKeys(readKeyDetails(resp, keys.get(i), rank));
-                    lowest = rankThreshold();
+            if (replies.get(i) instanceof Long bytesOrExpiryMs && bytesOrExpiryMs >= 0) {
+                long sortScore = order == Order.LARGEST ? bytesOrExpiryMs : -bytesOrExpiryMs;
+                if (sortScore > scoreToBeat) {
+                    addToTopKeys(readKeyDetails(connection, keys.get(i), sortScore));
+                    scoreToBeat = scoreToEnterTopKeys();
                 }
             }
         }
     }
 
-    private static void sendMemoryUsage(ServerConnection resp, byte[] key) {
-        resp.send(Pipeline.toArguments("MEMORY", "USAGE", key, "SAMPLES", MEMORY_USAGE_SAMPLES));
+    private static void sendMemoryUsage(ServerConnection connection, byte[] key) {
+        connection.send(Pipeline.toArguments("MEMORY", "USAGE", key, "SAMPLES", MEMORY_USAGE_SAMPLES));
     }
 
     /// The rank that a key must exceed to be in the result.
-    private synchronized long rankThreshold() {
-        var last = topKeys.peek();
-        return last == null || topKeys.size() < resultsMax ? Long.MIN_VALUE : last.rank();
+    private synchronized long scoreToEnterTopKeys() {
+        var lowestTopKey = topKeys.peek();
+        return lowestTopKey == null || topKeys.size() < resultsMax ? Long.MIN_VALUE : lowestTopKey.sortScore();
     }
 
     private synchronized void addToTopKeys(ScannedKey key) {
@@ -186,17 +190,17 @@ public final class KeyScan {
         }
     }
 
-    private static ScannedKey readKeyDetails(ServerConnection resp, byte[] key, long rank) {
-        resp.send(Pipeline.toArguments("TYPE", key));
-        resp.send(Pipeline.toArguments("PTTL", key));
-        sendMemoryUsage(resp, key);
-        var replies = resp.readReplies(3);
+    private static ScannedKey readKeyDetails(ServerConnection connection, byte[] key, long sortScore) {
+        connection.send(Pipeline.toArguments("TYPE", key));
+        connection.send(Pipeline.toArguments("PTTL", key));
+        sendMemoryUsage(connection, key);
+        var replies = connection.readReplies(3);
         return new ScannedKey(
                 KeyName.of(key),
-                resp.address(),
+                connection.address(),
                 String.valueOf(replies.getFirst()),
                 replies.getLast() instanceof Long bytes ? bytes : 0,
                 replies.get(1) instanceof Long ttl ? ttl : -1,
-                rank);
+                sortScore);
     }
 }

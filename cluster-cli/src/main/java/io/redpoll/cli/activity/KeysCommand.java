@@ -37,7 +37,7 @@ public final class KeysCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     static final class Kind {
         @Option(names = "--hot", description = "By CPU time and by bytes of the network, while they are watched.")
@@ -55,7 +55,7 @@ public final class KeysCommand implements Callable<Integer> {
     private Kind searchKind = new Kind();
 
     @Option(names = "--seconds", paramLabel = "N", description = "With --hot: how long to watch (default: 10).")
-    private int watchSeconds = 10;
+    private int samplingSeconds = 10;
 
     @Option(names = "--count", paramLabel = "N", description = "How many keys to show, at most 64 (default: 20).")
     private int keysMax = 20;
@@ -70,9 +70,9 @@ public final class KeysCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
+            var view = ClusterView.fetch(options.readMap(seedNode.address(), channels), channels);
             if (searchKind.findsHotKeys()) {
-                printResult(HotKeys.search(view, options.credentials(), keysMax, Duration.ofSeconds(watchSeconds)));
+                printResult(HotKeys.search(view, options.credentials(), keysMax, Duration.ofSeconds(samplingSeconds)));
             } else {
                 printResult(KeyScan.search(view, options.credentials(), Order.LARGEST, keysMax, this::showProgress));
             }
@@ -80,74 +80,75 @@ public final class KeysCommand implements Callable<Integer> {
         }
     }
 
-    private void showProgress(long scanned, List<ScannedKey> found) {
-        if (!options.isJson()) {
-            terminal.showProgress("%s keys examined".formatted(Terminal.formatNumber(scanned)));
+    private void showProgress(long scannedKeyCount, List<ScannedKey> topKeys) {
+        if (!options.isJsonOutput()) {
+            terminal.showProgress("%s keys examined".formatted(Terminal.formatNumber(scannedKeyCount)));
         }
     }
 
-    private void printResult(HotKeys.Found found) {
-        if (options.isJson()) {
-            Json.print(terminal, toJson(found));
+    private void printResult(HotKeys.Found result) {
+        if (options.isJsonOutput()) {
+            Json.print(terminal, toJson(result));
             return;
         }
-        printHotKeys("ms", found.topKeysByCpuTime(), 1e3);
+        printHotKeys("ms", result.topKeysByCpuTime(), 1e3);
         terminal.printLine("");
-        printHotKeys("kB", found.topKeysByBytes(), 1e3);
-        found.silentNodes().printWarning(terminal);
-        terminal.printLine("Costs are of one in %d commands".formatted(HotKeys.SAMPLE_RATIO));
+        printHotKeys("kB", result.topKeysByBytes(), 1e3);
+        result.unresponsiveNodes().printWarning(terminal);
+        terminal.printLine("Costs are of one in %d commands".formatted(HotKeys.COMMANDS_PER_SAMPLE));
     }
 
-    private void printHotKeys(String unit, List<HotKey> keys, double divisor) {
+    private void printHotKeys(String unit, List<HotKey> keys, double costPerDisplayUnit) {
         var table = new TextTable(">" + unit, "node", "key");
         keys.forEach(key -> table.addRow(
-                "%.1f".formatted(key.cost() / divisor),
+                "%.1f".formatted(key.cpuUsOrBytes() / costPerDisplayUnit),
                 key.node().displayText(),
                 key.key().displayText()));
         table.print(terminal);
     }
 
-    private void printResult(KeyScan.Found found) {
-        if (options.isJson()) {
-            Json.print(terminal, toJson(found));
+    private void printResult(KeyScan.Found result) {
+        if (options.isJsonOutput()) {
+            Json.print(terminal, toJson(result));
             return;
         }
         var table = new TextTable(">bytes", "type", "node", "key");
-        found.keys()
+        result.keys()
                 .forEach(key -> table.addRow(
-                        Terminal.formatNumber(key.bytes()),
+                        Terminal.formatNumber(key.memoryBytes()),
                         key.type(),
                         key.node().displayText(),
                         key.key().displayText()));
         table.print(terminal);
-        found.silentNodes().printWarning(terminal);
-        if (found.refusedKeyCount() > 0) {
+        result.unresponsiveNodes().printWarning(terminal);
+        if (result.refusedKeyCount() > 0) {
             terminal.printLine("Keys that this user must not read, or that were just moved: %s"
-                    .formatted(Terminal.formatNumber(found.refusedKeyCount())));
+                    .formatted(Terminal.formatNumber(result.refusedKeyCount())));
         }
     }
 
     /// The keys by CPU time in microseconds and by bytes.
-    public static ObjectNode toJson(HotKeys.Found found) {
-        var root = Json.newObject().put("sampleRatio", HotKeys.SAMPLE_RATIO);
-        addHotKeys(found.topKeysByCpuTime(), root.putArray("byTime"), "microseconds");
-        addHotKeys(found.topKeysByBytes(), root.putArray("byBytes"), "bytes");
-        found.silentNodes().addTo(root);
+    public static ObjectNode toJson(HotKeys.Found result) {
+        var root = Json.newObject().put("sampleRatio", HotKeys.COMMANDS_PER_SAMPLE);
+        addHotKeys(result.topKeysByCpuTime(), root.putArray("byTime"), "microseconds");
+        addHotKeys(result.topKeysByBytes(), root.putArray("byBytes"), "bytes");
+        result.unresponsiveNodes().addToJson(root);
         return root;
     }
 
-    private static void addHotKeys(List<HotKey> keys, ArrayNode to, String unit) {
-        keys.forEach(key -> to.addObject()
+    private static void addHotKeys(List<HotKey> keys, ArrayNode jsonArray, String costFieldName) {
+        keys.forEach(key -> jsonArray
+                .addObject()
                 .put("key", key.key().displayText())
-                .put("id", key.key().urlSafeId())
+                .put("id", key.key().base64UrlKey())
                 .put("node", key.node().displayText())
-                .put(unit, key.cost()));
+                .put(costFieldName, key.cpuUsOrBytes()));
     }
 
-    public static ObjectNode toJson(KeyScan.Found found) {
-        var root = Json.newObject().put("refused", found.refusedKeyCount());
-        root.set("keys", toJson(found.keys()));
-        found.silentNodes().addTo(root);
+    public static ObjectNode toJson(KeyScan.Found result) {
+        var root = Json.newObject().put("refused", result.refusedKeyCount());
+        root.set("keys", toJson(result.keys()));
+        result.unresponsiveNodes().addToJson(root);
         return root;
     }
 
@@ -156,13 +157,13 @@ public final class KeysCommand implements Callable<Integer> {
         for (var key : keys) {
             var json = list.addObject()
                     .put("key", key.key().displayText())
-                    .put("id", key.key().urlSafeId())
+                    .put("id", key.key().base64UrlKey())
                     .put("node", key.node().displayText())
                     .put("type", key.type())
-                    .put("bytes", key.bytes())
+                    .put("bytes", key.memoryBytes())
                     .put("ttlMs", key.ttlMs());
-            if (key.rank() < 0) {
-                json.put("expiresAt", -key.rank());
+            if (key.sortScore() < 0) {
+                json.put("expiresAt", -key.sortScore());
             }
         }
         return list;

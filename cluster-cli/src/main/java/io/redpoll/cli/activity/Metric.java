@@ -20,15 +20,15 @@ public enum Metric {
     /// Processor time in percent of one core.
     PROCESSOR(true);
 
-    private final boolean isSummed;
+    private final boolean isSummedAcrossNodes;
 
-    Metric(boolean isSummed) {
-        this.isSummed = isSummed;
+    Metric(boolean isSummedAcrossNodes) {
+        this.isSummedAcrossNodes = isSummedAcrossNodes;
     }
 
     /// Combines the values of two nodes: their sum or, for a percentile, the value of the slower node.
-    public double combine(double one, double other) {
-        return isSummed ? one + other : Math.max(one, other);
+    public double combineAcrossNodes(double one, double other) {
+        return isSummedAcrossNodes ? one + other : Math.max(one, other);
     }
 
     /// The name in JSON.

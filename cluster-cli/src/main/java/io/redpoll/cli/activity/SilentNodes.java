@@ -23,7 +23,7 @@ public record SilentNodes(List<HostAndPort> addresses) {
         }
     }
 
-    public void addTo(ObjectNode json) {
+    public void addToJson(ObjectNode json) {
         var list = json.putArray("silent");
         addresses.forEach(node -> list.add(node.displayText()));
     }

@@ -23,7 +23,7 @@ public final class SlowlogCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Option(names = "--count", paramLabel = "N", description = "How many (default: 20).")
     private int entriesMax = 20;
@@ -38,21 +38,21 @@ public final class SlowlogCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
-            var found = CommandLog.readFromAllNodes(view, options.credentials(), entriesMax, CommandLog.Reason.SLOW);
-            if (options.isJson()) {
-                Json.print(terminal, found.toJson());
+            var view = ClusterView.fetch(options.readMap(seedNode.address(), channels), channels);
+            var slowLog = CommandLog.readFromAllNodes(view, options.credentials(), entriesMax, CommandLog.Reason.SLOW);
+            if (options.isJsonOutput()) {
+                Json.print(terminal, slowLog.toJson());
             } else {
                 var table = new TextTable("time", "node", ">ms", "client", "command");
-                found.entries()
+                slowLog.entries()
                         .forEach(entry -> table.addRow(
-                                Instant.ofEpochSecond(entry.atSeconds()),
+                                Instant.ofEpochSecond(entry.unixTimeSeconds()),
                                 entry.node().displayText(),
                                 "%.1f".formatted(entry.durationUsOrBytes() / 1e3),
                                 entry.clientAddress(),
                                 entry.command()));
                 table.print(terminal);
-                found.silentNodes().printWarning(terminal);
+                slowLog.unresponsiveNodes().printWarning(terminal);
             }
             return 0;
         }

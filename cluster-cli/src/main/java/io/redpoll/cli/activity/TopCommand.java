@@ -37,7 +37,7 @@ public final class TopCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Option(names = "--interval", paramLabel = "SECONDS", description = "Time between two tables (default: 2).")
     private int intervalSeconds = 2;
@@ -53,21 +53,21 @@ public final class TopCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials());
                 var reader = new ActivityReader(options.credentials())) {
-            var sentinels = options.findSentinels(seed.address(), channels)
+            var sentinels = options.findSentinels(seedNode.address(), channels)
                     .withCredentials(options.credentials(), channels, TIMEOUT_SECONDS);
             reader.readActivityByNode(readView(sentinels, channels));
-            boolean isLive = terminal.isInteractive() && !options.isJson();
+            boolean keepsRefreshing = terminal.isInteractive() && !options.isJsonOutput();
             do {
                 Pause.sleep(Duration.ofSeconds(Math.max(1, intervalSeconds)));
                 try {
                     showActivity(readView(sentinels, channels), reader);
                 } catch (OperatorException e) {
-                    if (!isLive) {
+                    if (!keepsRefreshing) {
                         throw e;
                     }
                     terminal.printError(String.valueOf(e.getMessage()));
                 }
-            } while (isLive);
+            } while (keepsRefreshing);
             return 0;
         }
     }
@@ -78,7 +78,7 @@ public final class TopCommand implements Callable<Integer> {
 
     private void showActivity(ClusterView view, ActivityReader reader) {
         var activities = reader.readActivityByNode(view);
-        if (options.isJson()) {
+        if (options.isJsonOutput()) {
             Json.print(terminal, toJson(view, activities));
         } else {
             printTable(view, activities);
@@ -98,7 +98,7 @@ public final class TopCommand implements Callable<Integer> {
                 ">out kB/s",
                 ">clients",
                 ">cpu %");
-        var sum = ActivityStats.NONE;
+        var clusterTotal = ActivityStats.NONE;
         for (var node : view.map().getNodesList()) {
             var activity = activities.get(node.getId());
             if (activity == null) {
@@ -115,16 +115,16 @@ public final class TopCommand implements Callable<Integer> {
                         "");
             } else {
                 table.addRow(rowCells(HostAndPort.of(node).displayText(), role(view, node), activity));
-                sum = sum.plus(activity);
+                clusterTotal = clusterTotal.plus(activity);
             }
         }
-        table.addRow(rowCells("all", "", sum));
+        table.addRow(rowCells("all", "", clusterTotal));
         table.print(terminal);
     }
 
-    private static Object[] rowCells(String node, String role, ActivityStats activity) {
+    private static Object[] rowCells(String nodeLabel, String role, ActivityStats activity) {
         return new Object[] {
-            node,
+            nodeLabel,
             role,
             formatMetric(activity, Metric.OPERATIONS, 1),
             formatMetric(activity, Metric.P50, 1),
@@ -137,9 +137,9 @@ public final class TopCommand implements Callable<Integer> {
         };
     }
 
-    private static String formatMetric(ActivityStats activity, Metric metric, double unit) {
+    private static String formatMetric(ActivityStats activity, Metric metric, double divisor) {
         double value = activity.value(metric);
-        return Double.isNaN(value) ? "–" : Terminal.formatNumber(Math.round(value / unit));
+        return Double.isNaN(value) ? "–" : Terminal.formatNumber(Math.round(value / divisor));
     }
 
     private static String role(ClusterView view, NodeEntry node) {

@@ -56,13 +56,13 @@ import picocli.CommandLine.Option;
         })
 public final class BackupCommand implements Callable<Integer> {
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(25);
-    private static final Duration FILE_PART_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration CHUNK_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Option(
             names = "--to",
@@ -110,9 +110,9 @@ public final class BackupCommand implements Callable<Integer> {
 
     /// A shard that has begun its snapshot and has not sent it yet.
     private record StartedShard(
-            ShardEntry entry, String slotsWithCopiedKeys, ShardSnapshotCall stream, CutMade snapshotStart) {}
+            ShardEntry entry, String slotsWithCopiedKeys, ShardSnapshotCall snapshotStream, CutMade snapshotStart) {}
 
-    private record Cluster(ClusterMap map, List<StartedShard> shards, double writePauseMs) {}
+    private record Cluster(ClusterMap map, List<StartedShard> startedShards, double writePauseMs) {}
 
     @Override
     public Integer call() {
@@ -128,9 +128,9 @@ public final class BackupCommand implements Callable<Integer> {
         var directory = new BackupDirectory(destination);
         try (var cleanup = new Cleanup(directory::create, () -> removeIncompleteBackup(directory, destination));
                 var channels = new RpcChannels(options.credentials())) {
-            var cluster = startSnapshots(options.findSentinels(seed.address(), channels), channels);
-            showProgress("writes were paused for %.1f ms".formatted(cluster.writePauseMs));
-            var manifest = downloadAllShards(cluster, directory);
+            var clusterSnapshot = startSnapshots(options.findSentinels(seedNode.address(), channels), channels);
+            showProgress("writes were paused for %.1f ms".formatted(clusterSnapshot.writePauseMs));
+            var manifest = downloadAllShards(clusterSnapshot, directory);
             showProgress("verifying");
             manifest.shards().forEach(directory::verifyShardFile);
             directory.writeManifest(manifest);
@@ -138,7 +138,7 @@ public final class BackupCommand implements Callable<Integer> {
             if (series == null) {
                 printResult(manifest, targetDirectory, List.of());
             } else {
-                printResult(manifest, series.renameToFinalName(), series.removeOldest());
+                printResult(manifest, series.renameToFinalName(), series.removeExcessBackups());
             }
             return 0;
         }
@@ -146,18 +146,18 @@ public final class BackupCommand implements Callable<Integer> {
 
     private void showPlan() {
         try (var channels = new RpcChannels(options.credentials())) {
-            int shards = options.readMap(seed.address(), channels).getShardsCount();
-            if (options.isJson()) {
+            int shardCount = options.readMap(seedNode.address(), channels).getShardsCount();
+            if (options.isJsonOutput()) {
                 Json.print(
                         terminal,
                         Json.newObject()
                                 .put("directory", targetDirectory.toString())
-                                .put("shards", shards));
+                                .put("shards", shardCount));
                 return;
             }
             terminal.printLine("All masters pause writes for at most %d ms.".formatted(writePauseMsMax));
             terminal.printLine("The data of %d shards is copied to %s%s."
-                    .formatted(shards, backupsToKeep == null ? "" : "a new directory in ", targetDirectory));
+                    .formatted(shardCount, backupsToKeep == null ? "" : "a new directory in ", targetDirectory));
             if (backupsToKeep != null) {
                 terminal.printLine(
                         "The last %d backups there are kept, and older ones are deleted.".formatted(backupsToKeep));
@@ -198,35 +198,35 @@ public final class BackupCommand implements Callable<Integer> {
                 .map(shard -> view.address(shard.getMaster()))
                 .toList();
         var streams = new ArrayList<ShardSnapshotCall>();
-        boolean areStarted = false;
+        boolean haveSnapshotsStarted = false;
         try (var writePause = new WritePause(masters, options.credentials())) {
             for (var shard : map.getShardsList()) {
                 var node = view.node(shard.getMaster());
-                var address = channels.address(node);
-                streams.add(new ShardSnapshotCall(HostAndPort.of(node), channels.toNode(address)));
+                var address = channels.connectAddressOf(node);
+                streams.add(new ShardSnapshotCall(HostAndPort.of(node), channels.channelToNode(address)));
             }
-            long readyBy = System.nanoTime() + READY_TIMEOUT.toNanos();
-            streams.forEach(stream -> stream.awaitReady(readyBy));
+            long readyDeadlineNs = System.nanoTime() + READY_TIMEOUT.toNanos();
+            streams.forEach(stream -> stream.awaitReady(readyDeadlineNs));
 
-            long began = System.nanoTime();
-            var snapshotStarts = startSnapshotsInPause(writePause, streams, began);
-            double heldMs = (System.nanoTime() - began) / 1e6;
-            if (!sentinels.agreeOnMapVersion(map.getVersion())) {
+            long pauseStartNs = System.nanoTime();
+            var snapshotStarts = startSnapshotsInPause(writePause, streams, pauseStartNs);
+            double writePauseMs = (System.nanoTime() - pauseStartNs) / 1e6;
+            if (!sentinels.majorityConfirmsMapVersion(map.getVersion())) {
                 throw new OperatorException("the cluster's map changed meanwhile, or most sentinels do not answer");
             }
-            areStarted = true;
-            var started = new ArrayList<StartedShard>();
+            haveSnapshotsStarted = true;
+            var startedShards = new ArrayList<StartedShard>();
             for (int i = 0; i < streams.size(); i++) {
                 var shard = map.getShards(i);
-                started.add(new StartedShard(
+                startedShards.add(new StartedShard(
                         shard,
                         BackupManifest.slotRangesWithCopiedKeys(map, shard),
                         streams.get(i),
                         snapshotStarts.get(i)));
             }
-            return new Cluster(map, started, heldMs);
+            return new Cluster(map, startedShards, writePauseMs);
         } finally {
-            if (!areStarted) {
+            if (!haveSnapshotsStarted) {
                 streams.forEach(ShardSnapshotCall::close);
             }
         }
@@ -237,14 +237,14 @@ public final class BackupCommand implements Callable<Integer> {
     /// `pauseStartNs`, so none ended before `pauseStartNs` plus the length of the pause.
     private List<CutMade> startSnapshotsInPause(
             WritePause writePause, List<ShardSnapshotCall> streams, long pauseStartNs) {
-        long deadline = pauseStartNs + Duration.ofMillis(writePauseMsMax).toNanos();
+        long deadlineNs = pauseStartNs + Duration.ofMillis(writePauseMsMax).toNanos();
         try {
             writePause.begin(Duration.ofMillis(writePauseMsMax));
             streams.forEach(ShardSnapshotCall::startSnapshot);
             var snapshotStarts = streams.stream()
-                    .map(stream -> stream.awaitSnapshotStart(deadline))
+                    .map(stream -> stream.awaitSnapshotStart(deadlineNs))
                     .toList();
-            if (System.nanoTime() - deadline >= 0) {
+            if (System.nanoTime() - deadlineNs >= 0) {
                 throw new OperatorException("not all nodes were ready within " + writePauseMsMax + " ms");
             }
             return snapshotStarts;
@@ -254,73 +254,74 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /// Downloads the files of all shards in parallel.
-    private BackupManifest downloadAllShards(Cluster cluster, BackupDirectory directory) {
-        var bytes = new AtomicLong();
-        var copies = new Tasks<BackupManifest.Shard>();
+    private BackupManifest downloadAllShards(Cluster clusterSnapshot, BackupDirectory directory) {
+        var downloadedBytes = new AtomicLong();
+        var downloads = new Tasks<BackupManifest.Shard>();
         try {
-            for (int i = 0; i < cluster.shards.size(); i++) {
-                var shard = cluster.shards.get(i);
-                var name = "shard-" + (i + 1) + ".rdb";
-                copies.submit(() -> downloadShard(shard, name, directory, bytes));
+            for (int i = 0; i < clusterSnapshot.startedShards.size(); i++) {
+                var shard = clusterSnapshot.startedShards.get(i);
+                var fileName = "shard-" + (i + 1) + ".rdb";
+                downloads.submit(() -> downloadShard(shard, fileName, directory, downloadedBytes));
             }
-            var shards = copies.awaitAll(() -> showProgress("copied %s bytes of %s keys"
-                    .formatted(Terminal.formatNumber(bytes.get()), formatKeyCount(cluster))));
+            var shards = downloads.awaitAll(() -> showProgress("copied %s bytes of %s keys"
+                    .formatted(Terminal.formatNumber(downloadedBytes.get()), formatKeyCount(clusterSnapshot))));
             return new BackupManifest(
                     BackupManifest.FORMAT_VERSION,
                     "redpoll cluster-cli 0.1.0",
                     Instant.now().toString(),
-                    cluster.map.getVersion(),
-                    cluster.writePauseMs,
+                    clusterSnapshot.map.getVersion(),
+                    clusterSnapshot.writePauseMs,
                     shards);
         } finally {
-            cluster.shards.forEach(shard -> shard.stream.close());
-            copies.close();
+            clusterSnapshot.startedShards.forEach(shard -> shard.snapshotStream.close());
+            downloads.close();
         }
     }
 
     private static String formatKeyCount(Cluster cluster) {
-        return Terminal.formatNumber(cluster.shards.stream()
+        return Terminal.formatNumber(cluster.startedShards.stream()
                 .mapToLong(shard -> shard.snapshotStart.getKeys())
                 .sum());
     }
 
     private static BackupManifest.Shard downloadShard(
-            StartedShard shard, String name, BackupDirectory directory, AtomicLong bytes) throws IOException {
+            StartedShard shard, String fileName, BackupDirectory directory, AtomicLong totalDownloadedBytes)
+            throws IOException {
         var digest = BackupDirectory.newSha256Digest();
-        long size = 0;
-        try (var file = directory.openTempFile(name)) {
+        long fileBytes = 0;
+        try (var file = directory.openTempFile(fileName)) {
             FilePart part;
             do {
-                part = shard.stream.awaitPart(System.nanoTime() + FILE_PART_TIMEOUT.toNanos());
+                part = shard.snapshotStream.awaitFilePart(System.nanoTime() + CHUNK_TIMEOUT.toNanos());
                 for (var buffer : part.getBytes().asReadOnlyByteBufferList()) {
                     digest.update(buffer.duplicate());
                     writeFully(buffer, file);
                 }
-                size += part.getBytes().size();
-                bytes.addAndGet(part.getBytes().size());
+                fileBytes += part.getBytes().size();
+                totalDownloadedBytes.addAndGet(part.getBytes().size());
             } while (!part.getLast());
-            directory.commitTempFile(name, file);
+            directory.commitTempFile(fileName, file);
         }
-        var contents = directory.countContents(name);
-        var cut = shard.snapshotStart;
+        var contents = directory.countContents(fileName);
+        var snapshotStart = shard.snapshotStart;
         return new BackupManifest.Shard(
-                cut.getShardId(),
-                cut.getNodeId(),
+                snapshotStart.getShardId(),
+                snapshotStart.getNodeId(),
                 SlotRanges.format(shard.entry.getSlotsList()),
-                cut.getPosition().getEpoch(),
-                cut.getPosition().getOffset(),
-                cut.getTimeMs(),
-                name,
-                size,
+                snapshotStart.getPosition().getEpoch(),
+                snapshotStart.getPosition().getOffset(),
+                snapshotStart.getTimeMs(),
+                fileName,
+                fileBytes,
                 HexFormat.of().formatHex(digest.digest()),
                 contents.keyCount(),
                 contents.libraryCount(),
                 shard.slotsWithCopiedKeys);
     }
 
-    private static void writeFully(ByteBuffer from, FileChannel file) throws IOException {
-        while (from.hasRemaining()) {
-            file.write(from);
+    private static void writeFully(ByteBuffer source, FileChannel file) throws IOException {
+        while (source.hasRemaining()) {
+            file.write(source);
         }
     }
 
@@ -328,16 +329,16 @@ public final class BackupCommand implements Callable<Integer> {
         options.progressPrinter(terminal).accept(text);
     }
 
-    private void printResult(BackupManifest manifest, Path directory, List<Path> removed) {
-        if (options.isJson()) {
+    private void printResult(BackupManifest manifest, Path directory, List<Path> removedBackups) {
+        if (options.isJsonOutput()) {
             var result = Json.newObject()
                     .put("directory", directory.toString())
                     .put("shards", manifest.shards().size())
                     .put("keys", manifest.totalKeys())
                     .put("bytes", manifest.totalBytes())
                     .put("heldMilliseconds", manifest.heldMs());
-            var old = result.putArray("removed");
-            removed.forEach(backup -> old.add(backup.toString()));
+            var removedJson = result.putArray("removed");
+            removedBackups.forEach(backup -> removedJson.add(backup.toString()));
             Json.print(terminal, result);
         } else {
             terminal.printLine("%s %s keys of %d shards are in %s, %s bytes; writes were paused for %.1f ms"
@@ -348,7 +349,7 @@ public final class BackupCommand implements Callable<Integer> {
                             directory,
                             Terminal.formatNumber(manifest.totalBytes()),
                             manifest.heldMs()));
-            removed.forEach(backup -> terminal.printLine("removed the old backup " + backup));
+            removedBackups.forEach(backup -> terminal.printLine("removed the old backup " + backup));
         }
     }
 }

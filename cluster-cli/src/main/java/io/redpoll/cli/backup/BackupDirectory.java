@@ -59,7 +59,7 @@ final class BackupDirectory {
         }
     }
 
-    Path file(String name) {
+    Path filePath(String name) {
         return path.resolve(name);
     }
 
@@ -80,9 +80,10 @@ final class BackupDirectory {
     /// Completes the backup by writing its manifest.
     void writeManifest(BackupManifest manifest) {
         try (var file = openTempFile(MANIFEST_FILE)) {
-            var text = ByteBuffer.wrap(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(manifest));
-            while (text.hasRemaining()) {
-                file.write(text);
+            var jsonBytes =
+                    ByteBuffer.wrap(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(manifest));
+            while (jsonBytes.hasRemaining()) {
+                file.write(jsonBytes);
             }
             commitTempFile(MANIFEST_FILE, file);
         } catch (IOException e) {
@@ -109,16 +110,16 @@ final class BackupDirectory {
             throw new OperatorException(path + " holds no complete backup: there is no " + MANIFEST_FILE);
         }
         try {
-            var text = MAPPER.readTree(file.toFile());
-            if (!text.isObject()) {
+            var jsonTree = MAPPER.readTree(file.toFile());
+            if (!jsonTree.isObject()) {
                 throw new IOException("it is not a JSON object");
             }
-            for (var shard : text.path("shards")) {
+            for (var shard : jsonTree.path("shards")) {
                 if (shard instanceof ObjectNode fields && !fields.has("copies")) {
                     fields.put("copies", ""); // left out if there are none, and by earlier versions
                 }
             }
-            var manifest = MAPPER.treeToValue(text, BackupManifest.class);
+            var manifest = MAPPER.treeToValue(jsonTree, BackupManifest.class);
             if (manifest.format() != BackupManifest.FORMAT_VERSION) {
                 throw new OperatorException("%s has format %d, and this tool knows %d"
                         .formatted(file, manifest.format(), BackupManifest.FORMAT_VERSION));
@@ -137,21 +138,26 @@ final class BackupDirectory {
             throw new OperatorException(
                     path + " has a damaged " + MANIFEST_FILE + ": it names a file '" + shard.file() + "'");
         }
-        if (!sha256(shard.file()).equals(shard.sha256())) {
-            throw new OperatorException(file(shard.file()) + " is damaged: its SHA-256 is not that of the manifest");
+        if (!sha256OfFile(shard.file()).equals(shard.sha256())) {
+            throw new OperatorException(
+                    filePath(shard.file()) + " is damaged: its SHA-256 is not that of the manifest");
         }
-        var found = countContents(shard.file());
-        if (!found.equals(new Contents(shard.keys(), shard.libraries()))) {
+        var actualContents = countContents(shard.file());
+        if (!actualContents.equals(new Contents(shard.keys(), shard.libraries()))) {
             throw new OperatorException("%s holds %d keys and %d libraries, and should hold %d and %d"
                     .formatted(
-                            file(shard.file()), found.keyCount, found.libraryCount, shard.keys(), shard.libraries()));
+                            filePath(shard.file()),
+                            actualContents.keyCount,
+                            actualContents.libraryCount,
+                            shard.keys(),
+                            shard.libraries()));
         }
     }
 
-    String sha256(String name) {
+    String sha256OfFile(String fileName) {
         var digest = newSha256Digest();
         var chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        try (var file = FileChannel.open(path.resolve(name))) {
+        try (var file = FileChannel.open(path.resolve(fileName))) {
             while (file.read(chunk.clear()) >= 0) {
                 digest.update(chunk.flip());
             }
@@ -170,31 +176,31 @@ final class BackupDirectory {
     }
 
     /// Counts the content of a file, which also checks the checksum in the file.
-    Contents countContents(String name) {
-        var counted = new RdbContents();
-        readFile(name, counted);
-        if (!Set.of(0).containsAll(counted.databases())) {
-            throw new OperatorException(
-                    "the backup has keys in databases " + counted.databases() + ", and a cluster has only database 0");
+    Contents countContents(String fileName) {
+        var contentCounter = new RdbContents();
+        readRdbFile(fileName, contentCounter);
+        if (!Set.of(0).containsAll(contentCounter.databaseNumbers())) {
+            throw new OperatorException("the backup has keys in databases " + contentCounter.databaseNumbers()
+                    + ", and a cluster has only database 0");
         }
-        return new Contents(counted.keyCount(), counted.libraryCount());
+        return new Contents(contentCounter.keyCount(), contentCounter.libraryCount());
     }
 
     /// Passes the functions and keys of a shard to a visitor, without its copies of other shards' keys. These may
     /// be old or deleted.
     ///
-    /// @param isWanted selects the slots whose keys the visitor gets
-    void readShard(BackupManifest.Shard shard, IntPredicate isWanted, RdbFile.Visitor visitor) {
-        var copies = shard.slotsOfCopies();
-        readFile(shard.file(), new RdbFile.Visitor() {
+    /// @param isSlotWanted selects the slots whose keys the visitor gets
+    void readShard(BackupManifest.Shard shard, IntPredicate isSlotWanted, RdbFile.Visitor visitor) {
+        var slotsWithCopiedKeys = shard.slotsWithCopiedKeys();
+        readRdbFile(shard.file(), new RdbFile.Visitor() {
             @Override
-            public void onLibrary(byte[] text) {
-                visitor.onLibrary(text);
+            public void onFunctionLibrary(byte[] text) {
+                visitor.onFunctionLibrary(text);
             }
 
             @Override
             public void onEntry(RdbFile.Entry entry) {
-                if (!copies.get(entry.slot()) && isWanted.test(entry.slot())) {
+                if (!slotsWithCopiedKeys.get(entry.slot()) && isSlotWanted.test(entry.slot())) {
                     visitor.onEntry(entry);
                 }
             }
@@ -202,7 +208,7 @@ final class BackupDirectory {
     }
 
     /// Passes the content of a file to a visitor.
-    void readFile(String name, RdbFile.Visitor visitor) {
+    void readRdbFile(String name, RdbFile.Visitor visitor) {
         try (var file = new RdbFile(path.resolve(name))) {
             file.read(visitor);
         } catch (IOException e) {
@@ -210,7 +216,7 @@ final class BackupDirectory {
         }
     }
 
-    private OperatorException toOperatorException(String what, Exception e) {
-        return new OperatorException("%s %s: %s".formatted(path, what, e.getMessage()));
+    private OperatorException toOperatorException(String problem, Exception e) {
+        return new OperatorException("%s %s: %s".formatted(path, problem, e.getMessage()));
     }
 }

@@ -40,7 +40,7 @@ record BackupManifest(int format, String software, String created, long mapVersi
             SlotRanges.parse(copies); // throws an exception if the manifest is damaged
         }
 
-        BitSet slotsOfCopies() {
+        BitSet slotsWithCopiedKeys() {
             return SlotRanges.parse(copies);
         }
     }
@@ -51,13 +51,13 @@ record BackupManifest(int format, String software, String created, long mapVersi
     /// This does not include all slots of other shards, because a slot that moves key by key has valid keys in two
     /// shards.
     static String slotRangesWithCopiedKeys(ClusterMap map, ShardEntry shard) {
-        var copies = SlotRanges.of(shard.getMovedAwayList());
+        var slotsWithCopiedKeys = SlotRanges.of(shard.getMovedAwayList());
         for (var transfer : map.getTransfersList()) {
             if (transfer.getTarget().equals(shard.getId())) {
-                copies.or(SlotRanges.of(transfer.getSlotsList()));
+                slotsWithCopiedKeys.or(SlotRanges.of(transfer.getSlotsList()));
             }
         }
-        return SlotRanges.format(SlotRanges.fromBitSet(copies));
+        return SlotRanges.format(SlotRanges.fromBitSet(slotsWithCopiedKeys));
     }
 
     long totalKeys() {

@@ -21,27 +21,28 @@ final class BackupSeries {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss'Z'").withZone(ZoneOffset.UTC);
     private static final String NAME_PATTERN = "\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ";
 
-    private final Path path;
+    private final Path parentDirectory;
     private final int backupsToKeep;
     private final String nextBackupName;
 
     /// @param backupsToKeep how many backups to keep; at least 1
     /// @param now determines the name of the next backup
-    BackupSeries(Path path, int backupsToKeep, Instant now) {
-        this.path = path;
+    BackupSeries(Path parentDirectory, int backupsToKeep, Instant now) {
+        this.parentDirectory = parentDirectory;
         this.backupsToKeep = backupsToKeep;
         this.nextBackupName = NAME_FORMAT.format(now);
     }
 
     /// The directory for the next backup.
     Path unfinishedDirectory() {
-        return path.resolve(nextBackupName + ".part");
+        return parentDirectory.resolve(nextBackupName + ".part");
     }
 
     /// Renames the complete backup to its final name.
     Path renameToFinalName() {
         try {
-            return Files.move(unfinishedDirectory(), path.resolve(nextBackupName), StandardCopyOption.ATOMIC_MOVE);
+            return Files.move(
+                    unfinishedDirectory(), parentDirectory.resolve(nextBackupName), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new OperatorException("The backup in %s is complete, but cannot be renamed to %s: %s"
                     .formatted(unfinishedDirectory(), nextBackupName, e.getMessage()));
@@ -51,7 +52,7 @@ final class BackupSeries {
     /// Removes the oldest backups if there are too many.
     ///
     /// @return the removed ones
-    List<Path> removeOldest() {
+    List<Path> removeExcessBackups() {
         var removed = new ArrayList<Path>();
         try {
             var backups = listBackups();
@@ -61,7 +62,7 @@ final class BackupSeries {
                 removed.add(backup);
             }
         } catch (IOException e) {
-            throw new OperatorException("An old backup in %s cannot be removed: %s".formatted(path, e));
+            throw new OperatorException("An old backup in %s cannot be removed: %s".formatted(parentDirectory, e));
         }
         return removed;
     }
@@ -69,9 +70,9 @@ final class BackupSeries {
     /// All complete backups, oldest first. A backup whose name is a later time than that of the new backup was made
     /// before the clock was set back, so such backups count as the oldest.
     private List<Path> listBackups() throws IOException {
-        try (var entries = Files.list(path)) {
+        try (var entries = Files.list(parentDirectory)) {
             return entries.filter(entry -> entry.getFileName().toString().matches(NAME_PATTERN))
-                    .filter(BackupSeries::isBackup)
+                    .filter(BackupSeries::containsOnlyBackupFiles)
                     .sorted(Comparator.comparing(this::isNamedInFuture)
                             .reversed()
                             .thenComparing(Comparator.naturalOrder()))
@@ -84,15 +85,15 @@ final class BackupSeries {
     }
 
     /// Whether a directory contains a complete backup, and nothing else.
-    private static boolean isBackup(Path directory) {
+    private static boolean containsOnlyBackupFiles(Path directory) {
         try (var files = Files.list(directory)) {
-            var expected = new HashSet<Path>();
-            expected.add(directory.resolve(BackupDirectory.MANIFEST_FILE));
+            var expectedFiles = new HashSet<Path>();
+            expectedFiles.add(directory.resolve(BackupDirectory.MANIFEST_FILE));
             new BackupDirectory(directory)
                     .readManifest()
                     .shards()
-                    .forEach(shard -> expected.add(directory.resolve(shard.file())));
-            return expected.containsAll(files.toList());
+                    .forEach(shard -> expectedFiles.add(directory.resolve(shard.file())));
+            return expectedFiles.containsAll(files.toList());
         } catch (IOException | OperatorException notOurs) {
             return false;
         }

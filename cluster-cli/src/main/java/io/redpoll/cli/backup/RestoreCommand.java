@@ -45,13 +45,13 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+    private CommandSpec commandSpec;
 
     @Parameters(
             arity = "0..*",
             paramLabel = "HOST:PORT",
             description = "The empty nodes of a new cluster, as for create.")
-    private List<HostAndPort> newNodes = List.of();
+    private List<HostAndPort> newClusterNodes = List.of();
 
     @Option(names = "--from", required = true, paramLabel = "DIR", description = "The directory of a backup.")
     private Path backupPath = Path.of("");
@@ -72,9 +72,10 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (newNodes.isEmpty() == (existingClusterSeed == null)) {
+        if (newClusterNodes.isEmpty() == (existingClusterSeed == null)) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(), "Give either the nodes of a new cluster, or an existing cluster with --into");
+                    commandSpec.commandLine(),
+                    "Give either the nodes of a new cluster, or an existing cluster with --into");
         }
         var directory = new BackupDirectory(backupPath);
         var manifest = directory.readManifest();
@@ -82,14 +83,14 @@ public final class RestoreCommand implements Callable<Integer> {
         manifest.shards().forEach(directory::verifyShardFile);
         try (var channels = new RpcChannels(newCluster.options().credentials())) {
             var cluster = existingClusterSeed == null
-                    ? newCluster.create(terminal, newNodes, channels)
+                    ? newCluster.create(terminal, newClusterNodes, channels)
                     : confirmExistingCluster(existingClusterSeed, channels);
             if (cluster == null) {
                 return 1;
             }
-            long began = System.nanoTime();
+            long startNs = System.nanoTime();
             restoreIntoCluster(cluster, directory, manifest);
-            printResult(cluster, manifest, (System.nanoTime() - began) / 1_000_000);
+            printResult(cluster, manifest, (System.nanoTime() - startNs) / 1_000_000);
             return 0;
         }
     }
@@ -112,42 +113,44 @@ public final class RestoreCommand implements Callable<Integer> {
     /// A slot that moves key by key, or whose move was cancelled, can have the same key in two files. Clients saw
     /// the owner's value, so that one is sent last.
     private void restoreIntoCluster(ClusterView cluster, BackupDirectory directory, BackupManifest manifest) {
-        var shared = ConcurrentHashMap.<Integer>newKeySet();
+        var slotsAlsoInOtherShards = ConcurrentHashMap.<Integer>newKeySet();
         sendKeys(cluster, directory, manifest, (slot, isOwn) -> {
             if (!isOwn) {
-                shared.add(slot);
+                slotsAlsoInOtherShards.add(slot);
             }
             return true;
         });
-        if (!shared.isEmpty()) {
-            sendKeys(cluster, directory, manifest, (slot, isOwn) -> isOwn && shared.contains(slot));
+        if (!slotsAlsoInOtherShards.isEmpty()) {
+            sendKeys(cluster, directory, manifest, (slot, isOwn) -> isOwn && slotsAlsoInOtherShards.contains(slot));
         }
     }
 
     /// Selects the keys of a shard's file.
     @FunctionalInterface
     private interface Selection {
-        /// @param isOwn whether the shard owned the key's slot
-        boolean includes(int slot, boolean isOwn);
+        /// @param isOwnedByShard whether the shard owned the key's slot
+        boolean includes(int slot, boolean isOwnedByShard);
     }
 
     private void sendKeys(
-            ClusterView cluster, BackupDirectory directory, BackupManifest manifest, Selection selection) {
-        var keys = new AtomicLong();
+            ClusterView cluster, BackupDirectory directory, BackupManifest manifest, Selection slotFilter) {
+        var restoredKeyCount = new AtomicLong();
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : manifest.shards()) {
-                var own = SlotRanges.parse(shard.slots());
+                var ownedSlots = SlotRanges.parse(shard.slots());
                 tasks.submit(() -> {
                     try (var sender =
-                            KeySender.connect(cluster, newCluster.options().credentials(), keys)) {
-                        directory.readShard(shard, slot -> selection.includes(slot, own.get(slot)), sender);
+                            KeySender.connect(cluster, newCluster.options().credentials(), restoredKeyCount)) {
+                        directory.readShard(shard, slot -> slotFilter.includes(slot, ownedSlots.get(slot)), sender);
                         sender.flush();
                     }
                     return true;
                 });
             }
             tasks.awaitAll(() -> showProgress("restored %s of %s keys"
-                    .formatted(Terminal.formatNumber(keys.get()), Terminal.formatNumber(manifest.totalKeys()))));
+                    .formatted(
+                            Terminal.formatNumber(restoredKeyCount.get()),
+                            Terminal.formatNumber(manifest.totalKeys()))));
         } catch (OperatorException e) {
             throw new OperatorException(
                     e.getMessage() + "; the cluster has only a part of the backup: restore again, with --into");
@@ -158,22 +161,22 @@ public final class RestoreCommand implements Callable<Integer> {
         newCluster.options().progressPrinter(terminal).accept(text);
     }
 
-    private void printResult(ClusterView cluster, BackupManifest manifest, long milliseconds) {
-        int shards = cluster.map().getShardsCount();
-        if (newCluster.options().isJson()) {
+    private void printResult(ClusterView cluster, BackupManifest manifest, long elapsedMs) {
+        int shardCount = cluster.map().getShardsCount();
+        if (newCluster.options().isJsonOutput()) {
             Json.print(
                     terminal,
                     Json.newObject()
-                            .put("shards", shards)
+                            .put("shards", shardCount)
                             .put("keys", manifest.totalKeys())
-                            .put("milliseconds", milliseconds));
+                            .put("milliseconds", elapsedMs));
         } else {
             terminal.printLine("%s %s keys are in %d shards, in %.1f s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             Terminal.formatNumber(manifest.totalKeys()),
-                            shards,
-                            milliseconds / 1e3));
+                            shardCount,
+                            elapsedMs / 1e3));
         }
     }
 }

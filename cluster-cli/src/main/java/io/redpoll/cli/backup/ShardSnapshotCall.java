@@ -25,88 +25,89 @@ final class ShardSnapshotCall implements AutoCloseable {
     /// How many parts of the file may be in transit while one part is being written to disk.
     private static final int PARTS_IN_FLIGHT_MAX = 4;
 
-    private final HostAndPort master;
-    private final Replies replies = new Replies();
+    private final HostAndPort masterAddress;
+    private final Replies replyObserver = new Replies();
 
-    ShardSnapshotCall(HostAndPort master, ManagedChannel channel) {
-        this.master = master;
-        BackupGrpc.newStub(channel).snapshot(replies);
-        replies.send(BackupRequest.newBuilder()
+    ShardSnapshotCall(HostAndPort masterAddress, ManagedChannel channel) {
+        this.masterAddress = masterAddress;
+        BackupGrpc.newStub(channel).snapshot(replyObserver);
+        replyObserver.send(BackupRequest.newBuilder()
                 .setPrepare(PrepareCut.getDefaultInstance())
                 .build());
     }
 
     /// Waits until the node is ready, which means that it is not making another snapshot.
     void awaitReady(long deadlineNs) {
-        if (!replies.awaitReply(deadlineNs).hasReady()) {
-            throw unexpectedReply();
+        if (!replyObserver.awaitReply(deadlineNs).hasReady()) {
+            throw unexpectedReplyException();
         }
     }
 
     /// Asks for the snapshot; [#awaitSnapshotStart(long)] waits for it to begin.
     void startSnapshot() {
-        replies.send(
+        replyObserver.send(
                 BackupRequest.newBuilder().setCut(MakeCut.getDefaultInstance()).build());
     }
 
     CutMade awaitSnapshotStart(long deadlineNs) {
-        var reply = replies.awaitReply(deadlineNs);
+        var reply = replyObserver.awaitReply(deadlineNs);
         if (!reply.hasCut()) {
-            throw unexpectedReply();
+            throw unexpectedReplyException();
         }
         return reply.getCut();
     }
 
     /// The next part of the file.
-    FilePart awaitPart(long deadlineNs) {
-        var reply = replies.awaitReply(deadlineNs);
+    FilePart awaitFilePart(long deadlineNs) {
+        var reply = replyObserver.awaitReply(deadlineNs);
         if (!reply.hasPart()) {
-            throw unexpectedReply();
+            throw unexpectedReplyException();
         }
         return reply.getPart();
     }
 
-    private OperatorException unexpectedReply() {
-        return new OperatorException(master.displayText() + " sent an unexpected reply");
+    private OperatorException unexpectedReplyException() {
+        return new OperatorException(masterAddress.displayText() + " sent an unexpected reply");
     }
 
     /// Cancels the call to the node if it is still running.
     @Override
     public void close() {
-        replies.cancel();
+        replyObserver.cancel();
     }
 
     /// The messages from the node, in order: replies, and finally the reason for the end of the call.
     private final class Replies implements ClientResponseObserver<BackupRequest, BackupReply> {
-        private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
-        private volatile @Nullable ClientCallStreamObserver<BackupRequest> requests;
+        private final BlockingQueue<Object> repliesAndErrors = new LinkedBlockingQueue<>();
+        private volatile @Nullable ClientCallStreamObserver<BackupRequest> requestStream;
 
         @Override
         public void beforeStart(ClientCallStreamObserver<BackupRequest> stream) {
-            requests = stream;
+            requestStream = stream;
             stream.disableAutoRequestWithInitial(PARTS_IN_FLIGHT_MAX);
         }
 
         /// The stream of requests to the node. Available once the call has started.
-        private ClientCallStreamObserver<BackupRequest> requests() {
-            return Objects.requireNonNull(requests);
+        private ClientCallStreamObserver<BackupRequest> requestStream() {
+            return Objects.requireNonNull(requestStream);
         }
 
         void send(BackupRequest request) {
-            requests().onNext(request);
+            requestStream().onNext(request);
         }
 
         BackupReply awaitReply(long deadlineNs) {
             try {
-                var next = received.poll(Math.max(0, deadlineNs - System.nanoTime()), TimeUnit.NANOSECONDS);
-                if (next instanceof BackupReply reply) {
-                    requests().request(1);
+                var replyOrError =
+                        repliesAndErrors.poll(Math.max(0, deadlineNs - System.nanoTime()), TimeUnit.NANOSECONDS);
+                if (replyOrError instanceof BackupReply reply) {
+                    requestStream().request(1);
                     return reply;
                 }
                 throw new OperatorException(
-                        next == null
-                                ? master.displayText() + " does not answer in time"
-                                : master.displayText() + " has cancelled: " + next);
+                        replyOrError == null
+                                ? masterAddress.displayText() + " does not answer in time"
+                                : masterAddress.displayText() + " has cancelled: " + replyOrError);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new OperatorException("interrupted");
@@ -114,25 +115,25 @@ final class ShardSnapshotCall implements AutoCloseable {
         }
 
         void cancel() {
-            requests().cancel("no more is needed", null);
+            requestStream().cancel("no more is needed", null);
         }
 
         @Override
         public void onNext(BackupReply reply) {
-            received.add(reply);
+            repliesAndErrors.add(reply);
         }
 
         @Override
-        public void onError(Throwable broken) {
-            received.add(
-                    broken instanceof StatusRuntimeException status
+        public void onError(Throwable failure) {
+            repliesAndErrors.add(
+                    failure instanceof StatusRuntimeException status
                             ? RpcChannels.failureReason(status)
-                            : String.valueOf(broken.getMessage()));
+                            : String.valueOf(failure.getMessage()));
         }
 
         @Override
         public void onCompleted() {
-            received.add("the stream has ended");
+            repliesAndErrors.add("the stream has ended");
         }
     }
 }

@@ -13,15 +13,15 @@ import java.util.List;
 /// Pauses the writes of several masters at the same time, by CLIENT PAUSE. Each master ends its pause after the
 /// timeout, even if this tool crashes.
 final class WritePause implements AutoCloseable {
-    private static final byte[] CLIENT = "CLIENT".getBytes(US_ASCII);
+    private static final byte[] CLIENT_COMMAND_NAME = "CLIENT".getBytes(US_ASCII);
 
-    private final List<ServerConnection> masters = new ArrayList<>();
+    private final List<ServerConnection> masterConnections = new ArrayList<>();
     private boolean isPaused;
 
     /// Connects; does not pause anything yet.
-    WritePause(List<HostAndPort> addresses, Credentials credentials) {
+    WritePause(List<HostAndPort> masterAddresses, Credentials credentials) {
         try {
-            addresses.forEach(address -> masters.add(new ServerConnection(address, credentials)));
+            masterAddresses.forEach(address -> masterConnections.add(new ServerConnection(address, credentials)));
         } catch (OperatorException e) {
             close();
             throw e;
@@ -29,11 +29,11 @@ final class WritePause implements AutoCloseable {
     }
 
     /// Returns when all masters have begun their pause. The first ones may have ended it by then.
-    void begin(Duration time) {
+    void begin(Duration pauseDuration) {
         isPaused = true;
         sendClientCommandToAll(
                 "PAUSE".getBytes(US_ASCII),
-                Long.toString(time.toMillis()).getBytes(US_ASCII),
+                Long.toString(pauseDuration.toMillis()).getBytes(US_ASCII),
                 "WRITE".getBytes(US_ASCII));
     }
 
@@ -43,7 +43,7 @@ final class WritePause implements AutoCloseable {
             return;
         }
         isPaused = false;
-        for (var master : masters) {
+        for (var master : masterConnections) {
             try {
                 master.call(List.of("CLIENT", "UNPAUSE"));
             } catch (OperatorException unreachable) {
@@ -52,12 +52,12 @@ final class WritePause implements AutoCloseable {
         }
     }
 
-    private void sendClientCommandToAll(byte[]... words) {
-        var command = new byte[words.length + 1][];
-        command[0] = CLIENT;
-        System.arraycopy(words, 0, command, 1, words.length);
-        masters.forEach(master -> master.send(command));
-        for (var master : masters) {
+    private void sendClientCommandToAll(byte[]... arguments) {
+        var command = new byte[arguments.length + 1][];
+        command[0] = CLIENT_COMMAND_NAME;
+        System.arraycopy(arguments, 0, command, 1, arguments.length);
+        masterConnections.forEach(master -> master.send(command));
+        for (var master : masterConnections) {
             var reply = master.readReplies(1).getFirst();
             if (!"OK".equals(reply)) {
                 throw new OperatorException(master.address().displayText() + " does not pause writes: " + reply);
@@ -68,6 +68,6 @@ final class WritePause implements AutoCloseable {
     @Override
     public void close() {
         end();
-        masters.forEach(ServerConnection::close);
+        masterConnections.forEach(ServerConnection::close);
     }
 }

@@ -17,38 +17,41 @@ public final class ClusterMasters {
     /// Asks a node for the masters with CLUSTER SLOTS, so only the node's client port is needed.
     ///
     /// @throws OperatorException if a slot has no master
-    public static Map<HostAndPort, BitSet> readSlotsByMaster(ServerConnection node) {
-        var masters = new LinkedHashMap<HostAndPort, BitSet>();
-        var all = new BitSet(HashSlot.COUNT);
-        if (node.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {
+    public static Map<HostAndPort, BitSet> readSlotsByMaster(ServerConnection connection) {
+        var slotsByMaster = new LinkedHashMap<HostAndPort, BitSet>();
+        var coveredSlots = new BitSet(HashSlot.COUNT);
+        if (connection.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {
             for (var each : ranges) {
                 if (each instanceof List<?> range
                         && range.size() > 2
-                        && range.get(0) instanceof Long first
-                        && range.get(1) instanceof Long last
-                        && first >= 0
-                        && first <= last
-                        && last < HashSlot.COUNT
-                        && range.get(2) instanceof List<?> master
-                        && master.size() > 1) {
-                    var slots = masters.computeIfAbsent(address(node, master), key -> new BitSet(HashSlot.COUNT));
-                    slots.set(first.intValue(), last.intValue() + 1);
-                    all.or(slots);
+                        && range.get(0) instanceof Long firstSlot
+                        && range.get(1) instanceof Long lastSlot
+                        && firstSlot >= 0
+                        && firstSlot <= lastSlot
+                        && lastSlot < HashSlot.COUNT
+                        && range.get(2) instanceof List<?> masterFields
+                        && masterFields.size() > 1) {
+                    var slots = slotsByMaster.computeIfAbsent(
+                            parseMasterAddress(connection, masterFields), key -> new BitSet(HashSlot.COUNT));
+                    slots.set(firstSlot.intValue(), lastSlot.intValue() + 1);
+                    coveredSlots.or(slots);
                 }
             }
         }
-        if (all.cardinality() < HashSlot.COUNT) {
+        if (coveredSlots.cardinality() < HashSlot.COUNT) {
             throw new OperatorException("the cluster of %s serves only %d of 16384 slots: repair it first"
-                    .formatted(node.address().displayText(), all.cardinality()));
+                    .formatted(connection.address().displayText(), coveredSlots.cardinality()));
         }
-        return masters;
+        return slotsByMaster;
     }
 
     /// The address of a master. A node that does not know its own address leaves it empty.
-    private static HostAndPort address(ServerConnection node, List<?> master) {
-        var host = master.get(0) instanceof String named && !named.isEmpty() && !named.equals("?")
-                ? named
-                : node.address().host();
-        return AddressParser.parse(host + ":" + master.get(1));
+    private static HostAndPort parseMasterAddress(ServerConnection connection, List<?> masterFields) {
+        var host = masterFields.get(0) instanceof String reportedHost
+                        && !reportedHost.isEmpty()
+                        && !reportedHost.equals("?")
+                ? reportedHost
+                : connection.address().host();
+        return AddressParser.parse(host + ":" + masterFields.get(1));
     }
 }

@@ -41,87 +41,93 @@ public final class ClusterOptions {
             split = ",",
             paramLabel = "HOST:PORT",
             description = "The sentinels (default: those that the node knows).")
-    private List<HostAndPort> sentinels = List.of();
+    private List<HostAndPort> sentinelAddresses = List.of();
 
     @Option(names = "--json", description = "Write JSON instead of tables.")
-    private boolean isJson;
+    private boolean isJsonOutput;
 
     public Credentials credentials() {
         return credentials;
     }
 
-    public boolean isJson() {
-        return isJson;
+    public boolean isJsonOutput() {
+        return isJsonOutput;
     }
 
     /// Shows the progress of a command, unless the output is JSON.
     public Consumer<String> progressPrinter(Terminal terminal) {
-        return isJson ? _ -> {} : terminal::showProgress;
+        return isJsonOutput ? _ -> {} : terminal::showProgress;
     }
 
     /// The same options with the credentials of another user.
-    public ClusterOptions withCredentials(Credentials others) {
-        return of(others, sentinels);
+    public ClusterOptions withCredentials(Credentials newCredentials) {
+        return of(newCredentials, sentinelAddresses);
     }
 
     /// Options for a command that is not started from the command line.
     public static ClusterOptions of(Credentials credentials, List<HostAndPort> sentinels) {
         var options = new ClusterOptions();
         options.credentials = credentials;
-        options.sentinels = sentinels;
+        options.sentinelAddresses = sentinels;
         return options;
     }
 
     /// The node to ask if the command line names none.
     ///
-    /// @param variable the environment variable `REDPOLL_NODE`, which the container image sets; null for none
-    public static HostAndPort defaultNode(@Nullable String variable) {
-        if (variable == null || variable.isEmpty()) {
+    /// @param environmentValue the environment variable `REDPOLL_NODE`, which the container image sets; null for
+    ///     none
+    public static HostAndPort defaultNode(@Nullable String environmentValue) {
+        if (environmentValue == null || environmentValue.isEmpty()) {
             return DEFAULT_NODE_ADDRESS;
         }
-        if (!AddressParser.isAddress(variable)) {
-            throw new OperatorException("the environment's REDPOLL_NODE is '" + variable + "', which is not HOST:PORT");
+        if (!AddressParser.isAddress(environmentValue)) {
+            throw new OperatorException(
+                    "the environment's REDPOLL_NODE is '" + environmentValue + "', which is not HOST:PORT");
         }
-        return AddressParser.parse(variable);
+        return AddressParser.parse(environmentValue);
     }
 
     /// The node to ask first.
     ///
-    /// @param named the node from the command line; null for the default: [#DEFAULT_NODE_HELP]
-    public static HostAndPort nodeOrDefault(@Nullable HostAndPort named) {
-        return named == null ? defaultNode(System.getenv("REDPOLL_NODE")) : named;
+    /// @param givenAddress the node from the command line; null for the default: [#DEFAULT_NODE_HELP]
+    public static HostAndPort nodeOrDefault(@Nullable HostAndPort givenAddress) {
+        return givenAddress == null ? defaultNode(System.getenv("REDPOLL_NODE")) : givenAddress;
     }
 
     /// The sentinels of the cluster.
     ///
     /// @param seed any node or sentinel; null for the default node
     public Sentinels findSentinels(@Nullable HostAndPort seed, RpcChannels channels) {
-        if (!sentinels.isEmpty()) {
-            return new Sentinels(sentinels, credentials, channels);
+        if (!sentinelAddresses.isEmpty()) {
+            return new Sentinels(sentinelAddresses, credentials, channels);
         }
-        var known = sentinelsKnownBy(nodeOrDefault(seed), channels);
-        if (known.addresses().isEmpty()) {
+        var knownSentinels = sentinelsKnownBy(nodeOrDefault(seed), channels);
+        if (knownSentinels.addresses().isEmpty()) {
             throw new OperatorException(Sentinels.NO_CLUSTER_MESSAGE);
         }
-        return known;
+        return knownSentinels;
     }
 
     /// The sentinels that a node names in its configuration or its map, or the process itself if it is a sentinel.
-    private Sentinels sentinelsKnownBy(HostAndPort process, RpcChannels channels) {
+    private Sentinels sentinelsKnownBy(HostAndPort nodeOrSentinel, RpcChannels channels) {
         StatusReply status;
         try {
-            status = Sentinels.readStatusWithMap(process, channels, Sentinels.READ_TIMEOUT_SECONDS);
+            status = Sentinels.readStatusWithMap(nodeOrSentinel, channels, Sentinels.READ_TIMEOUT_SECONDS);
         } catch (StatusRuntimeException e) {
-            return queryAsSentinel(process, e, channels);
+            return queryAsSentinel(nodeOrSentinel, e, channels);
         }
         if (!status.getClusterEnabled()) {
             throw new OperatorException(
-                    process.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
+                    nodeOrSentinel.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
         }
-        try (var resp = new ServerConnection(process, credentials)) {
-            var configured = Sentinels.addressesConfiguredOn(resp);
-            var listed = Sentinels.addressesInMap(status.getMap(), !configured.isEmpty());
-            return Sentinels.of(listed.isEmpty() ? configured : listed, status.getMap(), credentials, channels);
+        try (var connection = new ServerConnection(nodeOrSentinel, credentials)) {
+            var configuredSentinels = Sentinels.addressesConfiguredOn(connection);
+            var sentinelsInMap = Sentinels.addressesInMap(status.getMap(), !configuredSentinels.isEmpty());
+            return Sentinels.of(
+                    sentinelsInMap.isEmpty() ? configuredSentinels : sentinelsInMap,
+                    status.getMap(),
+                    credentials,
+                    channels);
         } catch (NoAnswerException e) {
             throw new OperatorException(e.getMessage() + OTHER_NODE_HINT);
         } catch (OperatorException e) {
@@ -130,32 +136,33 @@ public final class ClusterOptions {
     }
 
     /// @param nodeFailure why the process did not answer as a node
-    private Sentinels queryAsSentinel(HostAndPort process, StatusRuntimeException nodeFailure, RpcChannels channels) {
+    private Sentinels queryAsSentinel(
+            HostAndPort nodeOrSentinel, StatusRuntimeException nodeFailure, RpcChannels channels) {
         var failure = nodeFailure;
         if (nodeFailure.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
             try {
-                var map = ControlGrpc.newBlockingStub(channels.toSentinel(process))
+                var map = ControlGrpc.newBlockingStub(channels.channelToSentinel(nodeOrSentinel))
                         .withDeadlineAfter(Sentinels.READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .getMap(GetMapRequest.getDefaultInstance());
-                return Sentinels.of(List.of(process), map, credentials, channels);
+                return Sentinels.of(List.of(nodeOrSentinel), map, credentials, channels);
             } catch (StatusRuntimeException e) {
                 failure = RpcChannels.failureReason(nodeFailure).contains("is a sentinel") ? e : nodeFailure;
             }
         }
-        throw new OperatorException(process.displayText() + " " + RpcChannels.describeFailure(failure)
+        throw new OperatorException(nodeOrSentinel.displayText() + " " + RpcChannels.describeFailure(failure)
                 + (PeerErrors.isAccessDenied(failure) ? "" : OTHER_NODE_HINT));
     }
 
     /// The map that a node or its sentinels have; null if they know no cluster.
     @Nullable
     public ClusterMap readMapOrNull(HostAndPort node, RpcChannels channels) {
-        var known = sentinels.isEmpty()
+        var knownSentinels = sentinelAddresses.isEmpty()
                 ? sentinelsKnownBy(node, channels)
-                : new Sentinels(sentinels, credentials, channels);
-        if (known.addresses().isEmpty()) {
+                : new Sentinels(sentinelAddresses, credentials, channels);
+        if (knownSentinels.addresses().isEmpty()) {
             return null;
         }
-        var map = known.readMap();
+        var map = knownSentinels.readMap();
         return map.getShardsCount() == 0 ? null : map;
     }
 

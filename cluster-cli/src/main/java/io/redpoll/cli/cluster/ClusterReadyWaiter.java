@@ -37,17 +37,17 @@ public final class ClusterReadyWaiter {
     }
 
     /// The end of the timeout.
-    public record Deadline(int timeoutSeconds, long atNs) {
+    public record Deadline(int timeoutSeconds, long expiresAtNs) {
         /// Sleeps until the next check, or throws if the deadline has passed.
         ///
-        /// @param missing what has not happened yet; the end of the error message
-        public void sleepOrThrow(String missing) {
-            if (System.nanoTime() - atNs > 0) {
-                throw new OperatorException("after %d s %s".formatted(timeoutSeconds, missing));
+        /// @param unmetConditionText what has not happened yet; the end of the error message
+        public void sleepOrThrow(String unmetConditionText) {
+            if (System.nanoTime() - expiresAtNs > 0) {
+                throw new OperatorException("after %d s %s".formatted(timeoutSeconds, unmetConditionText));
             }
             // Nodes that take long are short of processor time, and each check takes some of it.
             long waitedMs = Duration.ofSeconds(timeoutSeconds)
-                    .plusNanos(System.nanoTime() - atNs)
+                    .plusNanos(System.nanoTime() - expiresAtNs)
                     .toMillis();
             Pause.sleep(Duration.ofMillis(Math.clamp(waitedMs / 10, POLL_PAUSE_MS_MIN, POLL_PAUSE_MS_MAX)));
         }
@@ -56,77 +56,80 @@ public final class ClusterReadyWaiter {
     /// Waits until there is a cluster, all masters have their role, all replicas follow and vote, and the
     /// sentinels inside the nodes survive the loss of one node.
     ///
-    /// @param map supplies the cluster map; it fails or returns an empty map as long as there is no cluster
-    /// @param progress receives a description of the progress
-    public ClusterView awaitReady(Supplier<ClusterMap> map, RpcChannels channels, Consumer<String> progress) {
+    /// @param mapReader supplies the cluster map; it fails or returns an empty map as long as there is no cluster
+    /// @param progressPrinter receives a description of the progress
+    public ClusterView awaitReady(
+            Supplier<ClusterMap> mapReader, RpcChannels channels, Consumer<String> progressPrinter) {
         var deadline = startDeadline();
         while (true) {
-            String missing;
+            String unmetConditionText;
             try {
-                var view = ClusterView.fetch(map.get(), channels);
-                var absent = Absent.of(view);
-                if (view.map().getShardsCount() == 0 || !absent.areAllNodesReady()) {
-                    progress.accept(absent.progressText(view));
-                    missing = view.map().getShardsCount() == 0
+                var view = ClusterView.fetch(mapReader.get(), channels);
+                var unreadyNodes = Absent.of(view);
+                if (view.map().getShardsCount() == 0 || !unreadyNodes.areAllNodesReady()) {
+                    progressPrinter.accept(unreadyNodes.progressText(view));
+                    unmetConditionText = view.map().getShardsCount() == 0
                             ? "there is still no cluster"
-                            : "these are still missing: " + absent.nodeListText(view);
+                            : "these are still missing: " + unreadyNodes.nodeListText(view);
                 } else {
                     var problems = EmbeddedGroupCheck.findProblems(view, channels, Sentinels.READ_TIMEOUT_SECONDS);
                     if (problems.isEmpty()) {
-                        progress.accept(absent.progressText(view));
+                        progressPrinter.accept(unreadyNodes.progressText(view));
                         return view;
                     }
-                    progress.accept("waiting until a failover is possible: " + problems.getFirst());
-                    missing = "the cluster serves, but a failover may be impossible: " + String.join(", ", problems);
+                    progressPrinter.accept("waiting until a failover is possible: " + problems.getFirst());
+                    unmetConditionText =
+                            "the cluster serves, but a failover may be impossible: " + String.join(", ", problems);
                 }
             } catch (OperatorException e) {
-                missing = "the cluster still cannot be asked: " + e.getMessage();
+                unmetConditionText = "the cluster still cannot be asked: " + e.getMessage();
             }
-            deadline.sleepOrThrow(missing);
+            deadline.sleepOrThrow(unmetConditionText);
         }
     }
 
     /// The ids of nodes that are not ready yet.
-    private record Absent(List<String> masters, List<String> replicas) {
+    private record Absent(List<String> masterIds, List<String> replicaIds) {
         static Absent of(ClusterView view) {
-            var absent = new Absent(new ArrayList<>(), new ArrayList<>());
+            var unreadyNodes = new Absent(new ArrayList<>(), new ArrayList<>());
             for (ShardEntry shard : view.map().getShardsList()) {
-                var master = view.status(shard.getMaster());
-                if (master == null || master.getRole() != Role.MASTER) {
-                    absent.masters.add(shard.getMaster());
+                var masterStatus = view.status(shard.getMaster());
+                if (masterStatus == null || masterStatus.getRole() != Role.MASTER) {
+                    unreadyNodes.masterIds.add(shard.getMaster());
                 }
                 for (var id : shard.getReplicasList()) {
-                    var replica = view.status(id);
-                    if (replica == null
-                            || !replica.getLinkUp()
+                    var replicaStatus = view.status(id);
+                    if (replicaStatus == null
+                            || !replicaStatus.getLinkUp()
                             || shard.getJoiningList().contains(id)) {
-                        absent.replicas.add(id);
+                        unreadyNodes.replicaIds.add(id);
                     }
                 }
             }
-            return absent;
+            return unreadyNodes;
         }
 
         boolean areAllNodesReady() {
-            return masters.isEmpty() && replicas.isEmpty();
+            return masterIds.isEmpty() && replicaIds.isEmpty();
         }
 
         String progressText(ClusterView view) {
-            int shards = view.map().getShardsCount();
-            if (shards == 0) {
+            int shardCount = view.map().getShardsCount();
+            if (shardCount == 0) {
                 return "waiting until there is a cluster";
             }
-            int allReplicas = view.map().getShardsList().stream()
+            int replicaCount = view.map().getShardsList().stream()
                     .mapToInt(ShardEntry::getReplicasCount)
                     .sum();
             return "waiting until the cluster serves: %d of %d masters lead, %d of %d replicas follow"
-                    .formatted(shards - masters.size(), shards, allReplicas - replicas.size(), allReplicas);
+                    .formatted(
+                            shardCount - masterIds.size(), shardCount, replicaCount - replicaIds.size(), replicaCount);
         }
 
         String nodeListText(ClusterView view) {
             var nodes = new ArrayList<String>();
-            masters.forEach(id -> nodes.add("master " + view.address(id).displayText()));
-            replicas.forEach(id -> nodes.add("replica " + view.address(id).displayText()));
+            masterIds.forEach(id -> nodes.add("master " + view.address(id).displayText()));
+            replicaIds.forEach(id -> nodes.add("replica " + view.address(id).displayText()));
             return String.join(", ", nodes);
         }
     }

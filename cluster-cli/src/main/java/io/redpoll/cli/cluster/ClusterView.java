@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a cluster: the sentinels' map, and the status of each node.
 ///
-/// @param statuses the status of each node by its id; nodes that do not answer are in `silentNodeErrors`
+/// @param statusByNodeId the status of each node by its id; nodes that do not answer are in `silentNodeErrors`
 ///     instead, with the reason
-public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map<String, String> silentNodeErrors) {
+public record ClusterView(
+        ClusterMap map, Map<String, StatusReply> statusByNodeId, Map<String, String> errorByUnresponsiveNodeId) {
     private static final long STATUS_TIMEOUT_SECONDS = 10;
 
     /// Asks all nodes of a map in parallel.
@@ -37,20 +38,21 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     ///
     /// @param timeoutSeconds how long to wait for a node's answer
     public static ClusterView fetch(ClusterMap map, RpcChannels channels, long timeoutSeconds) {
-        var answers = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
+        var statusFutureByNodeId = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
         for (var node : map.getNodesList()) {
-            answers.put(node.getId(), requestStatus(channels.address(node), channels, timeoutSeconds));
+            statusFutureByNodeId.put(
+                    node.getId(), requestStatus(channels.connectAddressOf(node), channels, timeoutSeconds));
         }
         var statuses = new HashMap<String, StatusReply>();
-        var silent = new HashMap<String, String>();
-        answers.forEach((id, answer) -> {
+        var errorByNodeId = new HashMap<String, String>();
+        statusFutureByNodeId.forEach((id, answer) -> {
             try {
                 statuses.put(id, awaitStatus(answer));
             } catch (StatusRuntimeException e) {
-                silent.put(id, RpcChannels.failureReason(e));
+                errorByNodeId.put(id, RpcChannels.failureReason(e));
             }
         });
-        return new ClusterView(map, Map.copyOf(statuses), Map.copyOf(silent));
+        return new ClusterView(map, Map.copyOf(statuses), Map.copyOf(errorByNodeId));
     }
 
     public static ListenableFuture<StatusReply> requestStatus(HostAndPort address, RpcChannels channels) {
@@ -59,14 +61,14 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
 
     public static ListenableFuture<StatusReply> requestStatus(
             HostAndPort address, RpcChannels channels, long timeoutSeconds) {
-        return ShardGrpc.newFutureStub(channels.toNode(address))
+        return ShardGrpc.newFutureStub(channels.channelToNode(address))
                 .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
     }
 
-    public static StatusReply awaitStatus(ListenableFuture<StatusReply> answer) {
+    public static StatusReply awaitStatus(ListenableFuture<StatusReply> statusFuture) {
         try {
-            return answer.get();
+            return statusFuture.get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof StatusRuntimeException refusal) {
                 throw refusal;
@@ -80,7 +82,7 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
 
     @Nullable
     public StatusReply status(String nodeId) {
-        return statuses.get(nodeId);
+        return statusByNodeId.get(nodeId);
     }
 
     public NodeEntry node(String id) {
@@ -105,12 +107,12 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
 
     /// The shard of a node.
     ///
-    /// @param name identifies the node, as for [#findNode(String)]
+    /// @param nodeAddressOrId identifies the node, as for [#findNode(String)]
     /// @throws OperatorException if the node is in no shard
-    public ShardEntry requireShardOf(String name) {
-        var shard = shardOf(findNode(name).getId());
+    public ShardEntry requireShardOf(String nodeAddressOrId) {
+        var shard = shardOf(findNode(nodeAddressOrId).getId());
         if (shard == null) {
-            throw new OperatorException("node " + name + " is in no shard");
+            throw new OperatorException("node " + nodeAddressOrId + " is in no shard");
         }
         return shard;
     }
@@ -137,20 +139,22 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     }
 
     /// Finds a node by its address, its id or the beginning of its id.
-    public NodeEntry findNode(String text) {
-        var found = map.getNodesList().stream()
-                .filter(node -> HostAndPort.of(node).displayText().equals(text)
-                        || (node.getHostname() + ":" + node.getPort()).equals(text)
-                        || node.getId().startsWith(text))
+    public NodeEntry findNode(String addressOrIdPrefix) {
+        var matchingNodes = map.getNodesList().stream()
+                .filter(node -> HostAndPort.of(node).displayText().equals(addressOrIdPrefix)
+                        || (node.getHostname() + ":" + node.getPort()).equals(addressOrIdPrefix)
+                        || node.getId().startsWith(addressOrIdPrefix))
                 .toList();
-        if (found.size() > 1 && !found.stream().allMatch(node -> node.getId().startsWith(text))) {
+        if (matchingNodes.size() > 1
+                && !matchingNodes.stream().allMatch(node -> node.getId().startsWith(addressOrIdPrefix))) {
             // A new node can have the address of one that is down and still in the map.
-            found = found.stream().filter(node -> !node.getFailing()).toList();
+            matchingNodes =
+                    matchingNodes.stream().filter(node -> !node.getFailing()).toList();
         }
-        if (found.size() != 1) {
-            throw new OperatorException((found.isEmpty() ? "no node" : found.size() + " nodes")
-                    + " of this cluster have the name '" + text + "': cluster-cli nodes lists them");
+        if (matchingNodes.size() != 1) {
+            throw new OperatorException((matchingNodes.isEmpty() ? "no node" : matchingNodes.size() + " nodes")
+                    + " of this cluster have the name '" + addressOrIdPrefix + "': cluster-cli nodes lists them");
         }
-        return found.getFirst();
+        return matchingNodes.getFirst();
     }
 }

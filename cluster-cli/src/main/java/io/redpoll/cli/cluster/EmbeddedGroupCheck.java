@@ -28,16 +28,16 @@ public final class EmbeddedGroupCheck {
                 || map.getSentinelsList().stream().noneMatch(SentinelEntry::getInNode)) {
             return List.of();
         }
-        var answering = map.getNodesList().stream()
+        var reachableNodes = map.getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)
                 .toList();
         var problems = new ConcurrentSkipListSet<String>();
-        Parallel.askAll(answering, node -> {
-            int known = Sentinels.readMapOfNode(channels.address(node), channels, timeoutSeconds)
+        Parallel.mapInParallel(reachableNodes, node -> {
+            int knownSentinelCount = Sentinels.readMapOfNode(channels.connectAddressOf(node), channels, timeoutSeconds)
                     .getSentinelsCount();
-            if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE)) {
+            if (knownSentinelCount < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE)) {
                 problems.add("node %s knows only %d of %d sentinels"
-                        .formatted(HostAndPort.of(node).displayText(), known, map.getSentinelsCount()));
+                        .formatted(HostAndPort.of(node).displayText(), knownSentinelCount, map.getSentinelsCount()));
             }
             return true;
         });

@@ -17,15 +17,15 @@ import java.util.stream.Stream;
 public final class KeySender implements RdbFile.Visitor, AutoCloseable {
     private static final int STREAMED_PAYLOAD_BYTES_MIN = 1 << 20;
 
-    private final TargetMasters target;
-    private final List<Pipeline> masters;
+    private final TargetMasters targetMasters;
+    private final List<Pipeline> masterPipelines;
     private final AtomicLong sentKeyCount;
 
     /// @param sentKeyCount counts the keys that were sent
-    /// @param masters connections to the target's masters, in the order of [TargetMasters#nodes()]
-    public KeySender(TargetMasters target, List<Pipeline> masters, AtomicLong sentKeyCount) {
-        this.target = target;
-        this.masters = masters;
+    /// @param masterPipelines connections to the target's masters, in the order of [TargetMasters#nodes()]
+    public KeySender(TargetMasters targetMasters, List<Pipeline> masterPipelines, AtomicLong sentKeyCount) {
+        this.targetMasters = targetMasters;
+        this.masterPipelines = masterPipelines;
         this.sentKeyCount = sentKeyCount;
     }
 
@@ -34,44 +34,45 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
     /// @param sentKeyCount counts the keys that were sent
     public static KeySender connect(ClusterView cluster, Credentials credentials, AtomicLong sentKeyCount) {
         var target = TargetMasters.of(cluster);
-        var masters = target.openPipelines(credentials, (command, error) -> {
+        var masterPipelines = target.openPipelines(credentials, (command, error) -> {
             throw new OperatorException(
                     "a node refused a " + (command.equals("FUNCTION") ? "library of functions" : "key") + ": " + error);
         });
-        return new KeySender(target, masters, sentKeyCount);
+        return new KeySender(target, masterPipelines, sentKeyCount);
     }
 
     /// Every master gets every library, because functions must exist on all nodes of a cluster.
     @Override
-    public void onLibrary(byte[] text) {
-        masters.forEach(master -> master.send(toArguments("FUNCTION", "LOAD", "REPLACE", text)));
+    public void onFunctionLibrary(byte[] libraryCode) {
+        masterPipelines.forEach(master -> master.send(toArguments("FUNCTION", "LOAD", "REPLACE", libraryCode)));
     }
 
     @Override
     public void onEntry(RdbFile.Entry entry) {
-        var before = toArguments("RESTORE", entry.key(), Long.toString(entry.expiresAtMs()));
+        var argumentsBeforePayload = toArguments("RESTORE", entry.key(), Long.toString(entry.expiresAtMs()));
         var options = new ArrayList<>(List.of(toArguments("REPLACE", "ABSTTL")));
         if (entry.idleSeconds() >= 0) {
             options.addAll(List.of(toArguments("IDLETIME", entry.idleSeconds())));
         } else if (entry.lfuFrequency() >= 0) {
             options.addAll(List.of(toArguments("FREQ", entry.lfuFrequency())));
         }
-        var master = masters.get(target.nodeIndexOf(entry.slot()));
-        master.selectDatabase(entry.database());
-        long bytes = entry.dumpPayloadBytes();
-        if (bytes >= STREAMED_PAYLOAD_BYTES_MIN) {
-            master.send(List.of(before), bytes, entry::writeDumpPayload, options);
+        var masterPipeline = masterPipelines.get(targetMasters.nodeIndexOf(entry.slot()));
+        masterPipeline.selectDatabase(entry.database());
+        long payloadBytes = entry.dumpPayloadBytes();
+        if (payloadBytes >= STREAMED_PAYLOAD_BYTES_MIN) {
+            masterPipeline.send(List.of(argumentsBeforePayload), payloadBytes, entry::writeDumpPayload, options);
         } else {
-            master.send(Stream.of(Stream.of(before), Stream.of(dumpPayload(entry)), options.stream())
-                    .flatMap(words -> words)
-                    .toArray(byte[][]::new));
+            masterPipeline.send(
+                    Stream.of(Stream.of(argumentsBeforePayload), Stream.of(dumpPayload(entry)), options.stream())
+                            .flatMap(words -> words)
+                            .toArray(byte[][]::new));
         }
         sentKeyCount.incrementAndGet();
     }
 
     /// Returns when the masters have processed everything.
     public void flush() {
-        masters.forEach(Pipeline::awaitReplies);
+        masterPipelines.forEach(Pipeline::awaitReplies);
     }
 
     private static byte[] dumpPayload(RdbFile.Entry entry) {
@@ -86,6 +87,6 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
 
     @Override
     public void close() {
-        masters.forEach(Pipeline::close);
+        masterPipelines.forEach(Pipeline::close);
     }
 }

@@ -67,7 +67,7 @@ public final class Sentinels {
         this.credentials = credentials;
         this.channels = channels;
         this.readTimeoutSeconds = readTimeoutSeconds;
-        channels.rememberNodes(lastMap.getNodesList());
+        channels.rememberEmbeddedSentinelHosts(lastMap.getNodesList());
     }
 
     /// The sentinels that a node of their cluster knows.
@@ -80,17 +80,17 @@ public final class Sentinels {
     /// The same sentinels, accessed with the credentials of another user.
     ///
     /// @param readTimeoutSeconds how long to wait for the answer of a sentinel or a node
-    public Sentinels withCredentials(Credentials others, RpcChannels othersChannels, long readTimeoutSeconds) {
-        return withCredentials(others, othersChannels, readTimeoutSeconds, lastMap);
+    public Sentinels withCredentials(Credentials newCredentials, RpcChannels newChannels, long readTimeoutSeconds) {
+        return withCredentials(newCredentials, newChannels, readTimeoutSeconds, lastMap);
     }
 
     /// Like [#withCredentials(Credentials, RpcChannels, long)].
     ///
-    /// @param known a map of this cluster, with which the nodes are found if no sentinel answers
+    /// @param knownMap a map of this cluster, with which the nodes are found if no sentinel answers
     public Sentinels withCredentials(
-            Credentials others, RpcChannels othersChannels, long readTimeoutSeconds, ClusterMap known) {
-        var newest = known.getVersion() > lastMap.getVersion() ? known : lastMap;
-        return new Sentinels(addresses, newest, others, othersChannels, readTimeoutSeconds);
+            Credentials newCredentials, RpcChannels newChannels, long readTimeoutSeconds, ClusterMap knownMap) {
+        var newestMap = knownMap.getVersion() > lastMap.getVersion() ? knownMap : lastMap;
+        return new Sentinels(addresses, newestMap, newCredentials, newChannels, readTimeoutSeconds);
     }
 
     public List<HostAndPort> addresses() {
@@ -99,12 +99,12 @@ public final class Sentinels {
 
     /// The sentinels in the cluster map of a node; none if it is in no cluster.
     ///
-    /// @param onlyInNodes whether to return only sentinels that run inside nodes, because `cluster-sentinels`
-    ///     already gives the addresses of the sentinel processes
-    static List<HostAndPort> addressesInMap(ClusterMap map, boolean onlyInNodes) {
-        var nodes = map.getNodesList().stream().map(NodeEntry::getId).toList();
+    /// @param wantsOnlyEmbedded whether to return only sentinels that run inside nodes, because
+    ///     `cluster-sentinels` already gives the addresses of the sentinel processes
+    static List<HostAndPort> addressesInMap(ClusterMap map, boolean wantsOnlyEmbedded) {
+        var nodeIds = map.getNodesList().stream().map(NodeEntry::getId).toList();
         return map.getSentinelsList().stream()
-                .filter(sentinel -> !onlyInNodes || nodes.contains(sentinel.getId()))
+                .filter(sentinel -> !wantsOnlyEmbedded || nodeIds.contains(sentinel.getId()))
                 .map(sentinel -> new HostAndPort(sentinel.getHost(), sentinel.getPort()))
                 .toList();
     }
@@ -119,14 +119,14 @@ public final class Sentinels {
     }
 
     static StatusReply readStatusWithMap(HostAndPort node, RpcChannels channels, long timeoutSeconds) {
-        return ShardGrpc.newBlockingStub(channels.toNode(node))
+        return ShardGrpc.newBlockingStub(channels.channelToNode(node))
                 .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
     }
 
     /// The sentinels in a node's configuration; none if the directive is empty.
-    public static List<HostAndPort> addressesConfiguredOn(ServerConnection node) {
-        String value = node.readConfigValue("cluster-sentinels");
+    public static List<HostAndPort> addressesConfiguredOn(ServerConnection connection) {
+        String value = connection.readConfigValue("cluster-sentinels");
         return value == null
                 ? List.of()
                 : Arrays.stream(value.trim().split("[ ,]+", -1))
@@ -139,7 +139,7 @@ public final class Sentinels {
     /// result is empty only if every sentinel that answers has an empty map.
     public ClusterMap readMap() {
         var map = ClusterMap.getDefaultInstance();
-        var silent = new ArrayList<String>();
+        var failureMessages = new ArrayList<String>();
         for (var sentinel : addresses) {
             try {
                 map = readMapOfSentinel(sentinel);
@@ -147,11 +147,11 @@ public final class Sentinels {
                     return map;
                 }
             } catch (OperatorException e) {
-                silent.add(String.valueOf(e.getMessage()));
+                failureMessages.add(String.valueOf(e.getMessage()));
             }
         }
-        if (silent.size() == addresses.size()) {
-            throw new OperatorException(String.join("; ", silent));
+        if (failureMessages.size() == addresses.size()) {
+            throw new OperatorException(String.join("; ", failureMessages));
         }
         return map;
     }
@@ -163,9 +163,9 @@ public final class Sentinels {
     ///
     /// @throws OperatorException if there is no cluster, or if nobody answers
     public ClusterMap readLatestMap() {
-        var last = lastAnsweringSentinel;
-        if (last != null) {
-            var map = askForMap(last).map;
+        var lastSentinel = lastAnsweringSentinel;
+        if (lastSentinel != null) {
+            var map = askForMap(lastSentinel).map;
             if (map.getShardsCount() > 0) {
                 lastMap = map;
                 return map;
@@ -176,42 +176,42 @@ public final class Sentinels {
         for (var sentinel : addresses) {
             Thread.startVirtualThread(() -> answers.add(askForMap(sentinel)));
         }
-        var reasons = new ArrayList<String>();
+        var failureReasons = new ArrayList<String>();
         try {
-            while (reasons.size() < addresses.size()) {
+            while (failureReasons.size() < addresses.size()) {
                 var answer = answers.take();
                 if (answer.map.getShardsCount() > 0) {
                     lastAnsweringSentinel = answer.sentinel;
                     lastMap = answer.map;
                     return answer.map;
                 }
-                reasons.add(answer.failureReason);
+                failureReasons.add(answer.failureReason);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new OperatorException("interrupted");
         }
-        if (reasons.contains(NO_CLUSTER_MESSAGE)) {
+        if (failureReasons.contains(NO_CLUSTER_MESSAGE)) {
             throw new OperatorException(NO_CLUSTER_MESSAGE);
         }
         var map = readNewestMapFromNodes();
         if (map.getShardsCount() == 0) {
-            throw new OperatorException(String.join("; ", reasons));
+            throw new OperatorException(String.join("; ", failureReasons));
         }
         lastMap = map;
         return map;
     }
 
     /// Whether the last map is from the nodes, because no sentinel answered.
-    public boolean isMapFromNodes() {
+    public boolean wasLastMapReadFromNodes() {
         return lastAnsweringSentinel == null;
     }
 
     /// Asks the nodes that the last map lists, and returns the newest of their maps; empty if no node answers.
     private ClusterMap readNewestMapFromNodes() {
-        var newest = Parallel.askAll(
+        var newest = Parallel.mapInParallel(
                         lastMap.getNodesList(),
-                        node -> readMapOfNode(channels.address(node), channels, readTimeoutSeconds))
+                        node -> readMapOfNode(channels.connectAddressOf(node), channels, readTimeoutSeconds))
                 .stream()
                 .max(Comparator.comparingLong(ClusterMap::getVersion))
                 .orElseGet(ClusterMap::getDefaultInstance);
@@ -234,14 +234,14 @@ public final class Sentinels {
     /// A view of the cluster that has only its map, without the status of its nodes.
     ///
     /// @throws OperatorException if the sentinels have no cluster yet
-    public ClusterView mapOnlyView() {
+    public ClusterView viewWithoutStatuses() {
         return new ClusterView(requireMap(), Map.of(), Map.of());
     }
 
-    /// Like [#mapOnlyView()], but uses the newest map of all sentinels, because some sentinels get a change a
-    /// moment later than others.
-    public ClusterView newestMapOnlyView() {
-        var newest = Parallel.askAll(addresses, this::askForMap).stream()
+    /// Like [#viewWithoutStatuses()], but uses the newest map of all sentinels, because some sentinels get a
+    /// change a moment later than others.
+    public ClusterView newestViewWithoutStatuses() {
+        var newest = Parallel.mapInParallel(addresses, this::askForMap).stream()
                 .map(Answer::map)
                 .max(Comparator.comparingLong(ClusterMap::getVersion))
                 .filter(map -> map.getShardsCount() > 0)
@@ -262,20 +262,20 @@ public final class Sentinels {
 
     /// Whether a majority has this version of the map, and no sentinel has another one. A sentinel without data does
     /// not count.
-    public boolean agreeOnMapVersion(long version) {
-        int agreeing = 0;
+    public boolean majorityConfirmsMapVersion(long version) {
+        int agreeingCount = 0;
         for (var sentinel : addresses) {
             try {
                 var map = readMapOfSentinel(sentinel);
                 if (map.getShardsCount() > 0 && map.getVersion() != version) {
                     return false;
                 }
-                agreeing += map.getShardsCount() > 0 ? 1 : 0;
+                agreeingCount += map.getShardsCount() > 0 ? 1 : 0;
             } catch (OperatorException silent) {
                 // the other sentinels may be enough
             }
         }
-        return agreeing > addresses.size() / 2;
+        return agreeingCount > addresses.size() / 2;
     }
 
     /// The map that one sentinel has. If this tool uses TLS, the map contains the nodes' TLS ports.
@@ -285,7 +285,7 @@ public final class Sentinels {
     public ClusterMap readMapOfSentinel(HostAndPort sentinel) {
         try {
             var map = controlStub(sentinel, readTimeoutSeconds).getMap(GetMapRequest.getDefaultInstance());
-            channels.rememberNodes(map.getNodesList());
+            channels.rememberEmbeddedSentinelHosts(map.getNodesList());
             return credentials.tlsContext() == null ? map : withTlsPorts(map);
         } catch (StatusRuntimeException e) {
             var text = "sentinel " + sentinel.displayText() + " " + RpcChannels.describeFailure(e);
@@ -294,7 +294,7 @@ public final class Sentinels {
     }
 
     /// Which slots should move and what prevents a failover, according to one sentinel; empty if it does not answer.
-    public AdviceReply askForAdvice(HostAndPort sentinel) {
+    public AdviceReply askForRebalanceAdvice(HostAndPort sentinel) {
         try {
             return controlStub(sentinel, readTimeoutSeconds).advise(AdviceRequest.getDefaultInstance());
         } catch (StatusRuntimeException silent) {
@@ -303,13 +303,13 @@ public final class Sentinels {
     }
 
     private static ClusterMap withTlsPorts(ClusterMap map) {
-        var changed = map.toBuilder();
-        for (var node : changed.getNodesBuilderList()) {
+        var mapBuilder = map.toBuilder();
+        for (var node : mapBuilder.getNodesBuilderList()) {
             if (node.getTlsPort() != 0) {
                 node.setPort(node.getTlsPort());
             }
         }
-        return changed.build();
+        return mapBuilder.build();
     }
 
     public ProposalReply propose(Proposal proposal) {
@@ -337,23 +337,24 @@ public final class Sentinels {
 
     /// Sends a change request. Tries the next sentinel only if the current one cannot be reached or refuses the user.
     /// After a timeout it is unknown whether the change was made, and asking another sentinel might make it twice.
-    private <T> T sendChange(Function<ControlBlockingStub, T> request, long seconds) {
-        var silent = new ArrayList<String>();
+    private <T> T sendChange(Function<ControlBlockingStub, T> request, long timeoutSeconds) {
+        var failureMessages = new ArrayList<String>();
         for (var sentinel : addresses) {
             try {
-                return request.apply(controlStub(sentinel, seconds));
+                return request.apply(controlStub(sentinel, timeoutSeconds));
             } catch (StatusRuntimeException e) {
-                silent.add(sentinel.displayText() + ": " + RpcChannels.failureReason(e));
+                failureMessages.add(sentinel.displayText() + ": " + RpcChannels.failureReason(e));
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE && !PeerErrors.isAccessDenied(e)) {
                     throw new OperatorException("sentinel " + sentinel.displayText() + " gave no result: "
                             + RpcChannels.failureReason(e) + "; cluster-cli info shows whether anything was changed");
                 }
             }
         }
-        throw new OperatorException("no sentinel could be asked (" + String.join("; ", silent) + ")");
+        throw new OperatorException("no sentinel could be asked (" + String.join("; ", failureMessages) + ")");
     }
 
-    private ControlBlockingStub controlStub(HostAndPort address, long seconds) {
-        return ControlGrpc.newBlockingStub(channels.toSentinel(address)).withDeadlineAfter(seconds, TimeUnit.SECONDS);
+    private ControlBlockingStub controlStub(HostAndPort address, long timeoutSeconds) {
+        return ControlGrpc.newBlockingStub(channels.channelToSentinel(address))
+                .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
     }
 }

@@ -22,23 +22,24 @@ public final class TargetMasters {
     /// For each slot the index of its master among the nodes.
     private final int[] nodeIndexBySlot = new int[HashSlot.COUNT];
 
-    private TargetMasters(Map<HostAndPort, BitSet> masters, boolean isCluster) {
-        this.nodes = List.copyOf(masters.keySet());
+    private TargetMasters(Map<HostAndPort, BitSet> slotsByMaster, boolean isCluster) {
+        this.nodes = List.copyOf(slotsByMaster.keySet());
         this.isCluster = isCluster;
-        masters.forEach((node, slots) -> slots.stream().forEach(slot -> nodeIndexBySlot[slot] = nodes.indexOf(node)));
+        slotsByMaster.forEach(
+                (node, slots) -> slots.stream().forEach(slot -> nodeIndexBySlot[slot] = nodes.indexOf(node)));
     }
 
     public static TargetMasters of(ClusterView cluster) {
-        var masters = new LinkedHashMap<HostAndPort, BitSet>();
+        var slotsByMaster = new LinkedHashMap<HostAndPort, BitSet>();
         for (var shard : cluster.map().getShardsList()) {
-            masters.put(cluster.address(shard.getMaster()), SlotRanges.of(shard.getSlotsList()));
+            slotsByMaster.put(cluster.address(shard.getMaster()), SlotRanges.of(shard.getSlotsList()));
         }
-        return new TargetMasters(masters, true);
+        return new TargetMasters(slotsByMaster, true);
     }
 
     /// The masters of a cluster, from [ClusterMasters].
-    public static TargetMasters of(Map<HostAndPort, BitSet> masters) {
-        return new TargetMasters(masters, true);
+    public static TargetMasters of(Map<HostAndPort, BitSet> slotsByMaster) {
+        return new TargetMasters(slotsByMaster, true);
     }
 
     public static TargetMasters of(HostAndPort node) {
@@ -63,14 +64,14 @@ public final class TargetMasters {
     ///
     /// @param onError called for each command that fails, see [Pipeline]
     public List<Pipeline> openPipelines(Credentials credentials, BiConsumer<String, String> onError) {
-        var open = new ArrayList<Pipeline>();
+        var openedPipelines = new ArrayList<Pipeline>();
         try {
             for (var node : nodes) {
-                open.add(new Pipeline(new ServerConnection(node, credentials), onError));
+                openedPipelines.add(new Pipeline(new ServerConnection(node, credentials), onError));
             }
-            return List.copyOf(open);
+            return List.copyOf(openedPipelines);
         } catch (OperatorException e) {
-            open.forEach(Pipeline::close);
+            openedPipelines.forEach(Pipeline::close);
             throw e;
         }
     }

@@ -19,11 +19,11 @@ public final class AddressParser {
 
     /// Whether a text is an address, and not a word of a command or the id of a node.
     public static boolean isAddress(String text) {
-        int colon = text.lastIndexOf(':');
-        if (colon < 1 || !text.substring(colon + 1).matches("[0-9]{1,5}")) {
+        int colonIndex = text.lastIndexOf(':');
+        if (colonIndex < 1 || !text.substring(colonIndex + 1).matches("[0-9]{1,5}")) {
             return false;
         }
-        int port = Integer.parseInt(text.substring(colon + 1));
+        int port = Integer.parseInt(text.substring(colonIndex + 1));
         return port > 0 && port < 65536;
     }
 }

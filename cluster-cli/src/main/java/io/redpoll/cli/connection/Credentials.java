@@ -20,7 +20,7 @@ public final class Credentials {
     private static final List<String> SECRET_ENV_VARIABLES =
             List.of("REDPOLL_CLUSTER_SECRET", "REDPOLL_CONF_CLUSTER_SECRET");
 
-    private static final String LOGIN_OPTIONS =
+    private static final String LOGIN_OPTIONS_HINT =
             "--user and --pass, --sentinel-pass for sentinel processes, or --cluster-secret-file";
 
     @Option(
@@ -47,10 +47,10 @@ public final class Credentials {
             paramLabel = "FILE",
             description = "File with the cluster-secret of nodes and sentinels (default: the environment variable"
                     + " REDPOLL_CLUSTER_SECRET).")
-    private @Nullable Path secretFile;
+    private @Nullable Path clusterSecretFile;
 
     @Mixin
-    private TlsOptions tls = new TlsOptions();
+    private TlsOptions tlsOptions = new TlsOptions();
 
     /// The cluster secret. Set only in the credentials of [another user][#forUser].
     private @Nullable String clusterSecret;
@@ -62,7 +62,7 @@ public final class Credentials {
         if (clusterSecret != null) {
             return clusterSecret;
         }
-        if (secretFile == null) {
+        if (clusterSecretFile == null) {
             return SECRET_ENV_VARIABLES.stream()
                     .map(System::getenv)
                     .filter(Objects::nonNull)
@@ -71,24 +71,26 @@ public final class Credentials {
                     .orElse("");
         }
         try {
-            var secret = Files.readString(secretFile).strip();
+            var secret = Files.readString(clusterSecretFile).strip();
             if (secret.isEmpty()) {
-                throw new OperatorException(secretFile + " is empty: it must contain the cluster secret");
+                throw new OperatorException(clusterSecretFile + " is empty: it must contain the cluster secret");
             }
             return secret;
         } catch (IOException e) {
-            throw new OperatorException("Could not read the cluster secret from " + secretFile + ": " + e.getMessage());
+            throw new OperatorException(
+                    "Could not read the cluster secret from " + clusterSecretFile + ": " + e.getMessage());
         }
     }
 
     /// Credentials for a server outside the cluster. The server has its own user and password, and uses either TLS with
     /// the same certificates or no TLS.
-    public Credentials of(@Nullable String serverUser, @Nullable String serverPassword, boolean isEncrypted) {
-        var others = new Credentials();
-        others.user = serverUser;
-        others.password = serverPassword;
-        others.tls = tls.withEnabled(isEncrypted);
-        return others;
+    public Credentials forOtherServer(
+            @Nullable String serverUser, @Nullable String serverPassword, boolean isEncrypted) {
+        var credentials = new Credentials();
+        credentials.user = serverUser;
+        credentials.password = serverPassword;
+        credentials.tlsOptions = tlsOptions.withEnabled(isEncrypted);
+        return credentials;
     }
 
     /// Credentials for another user of the same cluster. The cluster secret and the login for sentinel processes stay
@@ -96,15 +98,15 @@ public final class Credentials {
     ///
     /// @param serverPassword the user's password; empty for none
     public Credentials forUser(String serverUser, String serverPassword) {
-        var others = new Credentials();
-        others.user = serverUser;
+        var credentials = new Credentials();
+        credentials.user = serverUser;
         // Without AUTH, a connection has the rights of the user default.
-        others.password = serverPassword.isEmpty() && serverUser.equals("default") ? null : serverPassword;
-        others.tls = tls;
-        others.clusterSecret = clusterSecret();
-        others.sentinelUser = sentinelUser;
-        others.sentinelPassword = sentinelPassword;
-        return others;
+        credentials.password = serverPassword.isEmpty() && serverUser.equals("default") ? null : serverPassword;
+        credentials.tlsOptions = tlsOptions;
+        credentials.clusterSecret = clusterSecret();
+        credentials.sentinelUser = sentinelUser;
+        credentials.sentinelPassword = sentinelPassword;
+        return credentials;
     }
 
     /// The TLS context; null if TLS is not used.
@@ -112,7 +114,7 @@ public final class Credentials {
     /// @throws OperatorException if the certificates cannot be used
     @Nullable
     public JdkSslContext tlsContext() {
-        return tls.context();
+        return tlsOptions.context();
     }
 
     @Nullable
@@ -127,11 +129,13 @@ public final class Credentials {
 
     /// The login for gRPC at nodes: the cluster secret if there is one, otherwise the operator's.
     PeerLogin nodeLogin() {
-        var known = clusterSecret();
-        return known.isEmpty()
+        var secret = clusterSecret();
+        return secret.isEmpty()
                 ? new PeerLogin(
-                        Objects.requireNonNullElse(user, ""), Objects.requireNonNullElse(password, ""), LOGIN_OPTIONS)
-                : new PeerLogin(PeerLogin.CLUSTER_USER, known, "--cluster-secret-file");
+                        Objects.requireNonNullElse(user, ""),
+                        Objects.requireNonNullElse(password, ""),
+                        LOGIN_OPTIONS_HINT)
+                : new PeerLogin(PeerLogin.CLUSTER_USER, secret, "--cluster-secret-file");
     }
 
     /// The login for gRPC at sentinel processes.

@@ -16,76 +16,81 @@ public final class Pipeline implements AutoCloseable {
     /// The timeout is long, because a node may pause writes while its disk is behind, and FLUSHALL may be slow.
     private static final int TIMEOUT_MS = 60_000;
 
-    private final ServerConnection client;
+    private final ServerConnection connection;
     private final BiConsumer<String, String> onError;
-    private final List<String> unansweredCommands = new ArrayList<>();
+    private final List<String> unansweredCommandNames = new ArrayList<>();
     private long unansweredBytes;
-    private int database;
+    private int selectedDatabase;
 
     /// @param onError called with the name and the error of each failed command; it should throw if failures are
     ///     not acceptable
-    public Pipeline(ServerConnection client, BiConsumer<String, String> onError) {
-        this.client = client;
+    public Pipeline(ServerConnection connection, BiConsumer<String, String> onError) {
+        this.connection = connection;
         this.onError = onError;
-        client.setTimeoutMs(TIMEOUT_MS);
+        connection.setTimeoutMs(TIMEOUT_MS);
     }
 
     public HostAndPort address() {
-        return client.address();
+        return connection.address();
     }
 
     /// Selects the database for the following commands.
-    public void selectDatabase(int wanted) {
-        if (database != wanted) {
-            send(toArguments("SELECT", Integer.toString(wanted)));
-            database = wanted;
+    public void selectDatabase(int newDatabase) {
+        if (selectedDatabase != newDatabase) {
+            send(toArguments("SELECT", Integer.toString(newDatabase)));
+            selectedDatabase = newDatabase;
         }
     }
 
     /// Sends a command. Waits if there are too many commands without a reply.
     public void send(byte[]... words) {
-        long length = 0;
+        long totalBytes = 0;
         for (var word : words) {
-            length += word.length;
+            totalBytes += word.length;
         }
-        client.send(words);
-        recordSent(words[0], length);
+        connection.send(words);
+        recordSent(words[0], totalBytes);
     }
 
     /// Like [#send(byte[]...)], with an argument that may be large, and is never in memory as a whole.
     ///
-    /// @param length size of that argument in bytes
-    public void send(List<byte[]> before, long length, ServerConnection.Word large, List<byte[]> after) {
-        if (length >= UNANSWERED_BYTES_MAX) {
+    /// @param largeArgumentBytes size of that argument in bytes
+    public void send(
+            List<byte[]> leadingArguments,
+            long largeArgumentBytes,
+            ServerConnection.Word largeArgument,
+            List<byte[]> trailingArguments) {
+        if (largeArgumentBytes >= UNANSWERED_BYTES_MAX) {
             awaitReplies();
         }
-        client.send(before, length, large, after);
-        recordSent(before.getFirst(), length);
+        connection.send(leadingArguments, largeArgumentBytes, largeArgument, trailingArguments);
+        recordSent(leadingArguments.getFirst(), largeArgumentBytes);
     }
 
-    private void recordSent(byte[] name, long length) {
-        unansweredCommands.add(new String(name, US_ASCII));
-        unansweredBytes += length;
-        if (unansweredCommands.size() >= UNANSWERED_COMMANDS_MAX || unansweredBytes >= UNANSWERED_BYTES_MAX) {
+    private void recordSent(byte[] commandName, long commandBytes) {
+        unansweredCommandNames.add(new String(commandName, US_ASCII));
+        unansweredBytes += commandBytes;
+        if (unansweredCommandNames.size() >= UNANSWERED_COMMANDS_MAX || unansweredBytes >= UNANSWERED_BYTES_MAX) {
             awaitReplies();
         }
     }
 
     /// Returns when the node has run all commands so far.
     public void awaitReplies() {
-        client.readRepliesForErrors(
-                unansweredCommands.size(), (error, index) -> onError.accept(unansweredCommands.get(index), error));
-        unansweredCommands.clear();
+        connection.readRepliesAndReportErrors(
+                unansweredCommandNames.size(),
+                (error, index) -> onError.accept(unansweredCommandNames.get(index), error));
+        unansweredCommandNames.clear();
         unansweredBytes = 0;
     }
 
     /// Waits for all replies so far, then sends a command and returns its reply.
     ///
-    /// @return see [ServerConnection#callBytes(int, List)]
+    /// @return see [ServerConnection#callForBinaryReply(int, List)]
     @Nullable
     public Object call(byte[]... words) {
         awaitReplies();
-        return client.callBytes(TIMEOUT_MS, List.of(words));
+        return connection.callForBinaryReply(TIMEOUT_MS, List.of(words));
     }
 
     /// Converts numbers and text to arguments of a command; byte arrays stay as they are.
@@ -100,6 +105,6 @@ public final class Pipeline implements AutoCloseable {
 
     @Override
     public void close() {
-        client.close();
+        connection.close();
     }
 }

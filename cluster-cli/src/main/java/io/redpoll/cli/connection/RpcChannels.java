@@ -17,7 +17,7 @@ public final class RpcChannels implements AutoCloseable {
 
     private final PeerChannels peerChannels;
     private final PeerLogin sentinelLogin;
-    private final boolean isEncrypted;
+    private final boolean usesTls;
     private final Map<Endpoint, ManagedChannel> openChannels = new ConcurrentHashMap<>();
 
     /// The address of each known node for this tool, by the address that a sentinel inside that node would have.
@@ -25,25 +25,25 @@ public final class RpcChannels implements AutoCloseable {
 
     /// @throws OperatorException if the options contradict each other, or a file cannot be read
     public RpcChannels(Credentials credentials) {
-        isEncrypted = credentials.tlsContext() != null;
+        usesTls = credentials.tlsContext() != null;
         var nodeLogin = credentials.nodeLogin();
         sentinelLogin = credentials.sentinelLogin();
         peerChannels = new PeerChannels(() -> nodeLogin, credentials::tlsContext).withoutMemoryLimits();
     }
 
     /// The channel to a node.
-    public ManagedChannel toNode(HostAndPort node) {
-        return toEndpoint(new Endpoint(node, peerChannels.login()));
+    public ManagedChannel channelToNode(HostAndPort node) {
+        return channelToEndpoint(new Endpoint(node, peerChannels.login()));
     }
 
-    /// The channel to a sentinel. Unless it is inside a [known node][#rememberNodes(List)], it is taken to be a
-    /// process.
-    public ManagedChannel toSentinel(HostAndPort sentinel) {
+    /// The channel to a sentinel. Unless it is inside a [known node][#rememberEmbeddedSentinelHosts(List)], it is
+    /// taken to be a process.
+    public ManagedChannel channelToSentinel(HostAndPort sentinel) {
         var node = nodeBySentinelAddress.get(sentinel);
-        return node == null ? toEndpoint(new Endpoint(sentinel, sentinelLogin)) : toNode(node);
+        return node == null ? channelToEndpoint(new Endpoint(sentinel, sentinelLogin)) : channelToNode(node);
     }
 
-    private ManagedChannel toEndpoint(Endpoint endpoint) {
+    private ManagedChannel channelToEndpoint(Endpoint endpoint) {
         return openChannels.computeIfAbsent(
                 endpoint,
                 _ -> peerChannels
@@ -54,9 +54,9 @@ public final class RpcChannels implements AutoCloseable {
 
     /// Notes nodes, because a sentinel inside one has the node's users, and may announce another of its ports than the
     /// one that this tool uses.
-    public void rememberNodes(List<NodeEntry> known) {
-        known.forEach(
-                node -> nodeBySentinelAddress.put(new HostAndPort(node.getHost(), node.getPeerPort()), address(node)));
+    public void rememberEmbeddedSentinelHosts(List<NodeEntry> nodes) {
+        nodes.forEach(node ->
+                nodeBySentinelAddress.put(new HostAndPort(node.getHost(), node.getPeerPort()), connectAddressOf(node)));
     }
 
     /// What has happened at a process, to follow its name: that it refuses or does not answer, and why.
@@ -77,9 +77,8 @@ public final class RpcChannels implements AutoCloseable {
     }
 
     /// The address at which this tool reaches a node: its TLS port if the tool uses TLS.
-    public HostAndPort address(NodeEntry node) {
-        return new HostAndPort(
-                node.getHost(), isEncrypted && node.getTlsPort() != 0 ? node.getTlsPort() : node.getPort());
+    public HostAndPort connectAddressOf(NodeEntry node) {
+        return new HostAndPort(node.getHost(), usesTls && node.getTlsPort() != 0 ? node.getTlsPort() : node.getPort());
     }
 
     @Override

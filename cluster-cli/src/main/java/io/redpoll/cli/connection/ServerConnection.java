@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 /// A [RespClient] that logs in to a node or a sentinel, and reports each failure as a [NoAnswerException].
 public final class ServerConnection implements AutoCloseable {
     private static final int TIMEOUT_MS = 5_000;
-    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(8 << 10, 8 << 10);
+    private static final RespClient.Buffers BUFFER_SIZES = new RespClient.Buffers(8 << 10, 8 << 10);
 
     /// The timeout for a reply grows by a second for each 10 MiB that were sent.
-    private static final int BYTES_PER_SECOND_MIN = 10 << 20;
+    private static final int UPLOAD_BYTES_PER_SECOND_MIN = 10 << 20;
 
     private final HostAndPort address;
     private final RespClient client;
@@ -70,15 +70,15 @@ public final class ServerConnection implements AutoCloseable {
         if (tls != null) {
             socket = tls.context().getSocketFactory().createSocket(socket, address.host(), address.port(), true);
         }
-        return new RespClient(socket, socket.getInputStream(), socket.getOutputStream(), BUFFERS);
+        return new RespClient(socket, socket.getInputStream(), socket.getOutputStream(), BUFFER_SIZES);
     }
 
     /// Tries all IP addresses of the host, in random order.
     private static Socket connectToAnyIpAddress(HostAndPort address, int timeoutMs) throws IOException {
-        var candidates = Arrays.asList(InetAddress.getAllByName(address.host()));
-        Collections.shuffle(candidates);
+        var ipAddresses = Arrays.asList(InetAddress.getAllByName(address.host()));
+        Collections.shuffle(ipAddresses);
         var failures = new ArrayList<IOException>();
-        for (var candidate : candidates) {
+        for (var candidate : ipAddresses) {
             var target = new InetSocketAddress(candidate, address.port());
             var socket = new Socket();
             try {
@@ -100,7 +100,7 @@ public final class ServerConnection implements AutoCloseable {
     private void login(@Nullable String user, @Nullable String password) {
         if (password != null) {
             send(encodeArguments(user == null ? List.of("AUTH", password) : List.of("AUTH", user, password)));
-            readRepliesForErrors(1, (error, _) -> {
+            readRepliesAndReportErrors(1, (error, _) -> {
                 throw new OperatorException(address.displayText() + ": " + error);
             });
         }
@@ -120,8 +120,8 @@ public final class ServerConnection implements AutoCloseable {
     ///
     /// @param timeoutMs the timeout for the reply
     @Nullable
-    public Object callBytes(int timeoutMs, List<byte[]> words) {
-        applyTimeout(timeoutMs);
+    public Object callForBinaryReply(int timeoutMs, List<byte[]> words) {
+        setSocketTimeoutMs(timeoutMs);
         send(words.toArray(byte[][]::new));
         return convertReply(flushAndRead(1).getFirst(), bytes -> bytes);
     }
@@ -142,17 +142,21 @@ public final class ServerConnection implements AutoCloseable {
 
     /// Like [#send(byte[]...)], with a large argument that is never in memory as a whole.
     ///
-    /// @param bytes size of the large argument
-    public void send(List<byte[]> before, long bytes, Word large, List<byte[]> after) {
-        applyTimeout(timeoutMs + (int) (bytes / (BYTES_PER_SECOND_MIN / 1000)));
+    /// @param largeArgumentBytes size of the large argument
+    public void send(
+            List<byte[]> leadingArguments,
+            long largeArgumentBytes,
+            Word largeArgument,
+            List<byte[]> trailingArguments) {
+        setSocketTimeoutMs(timeoutMs + (int) (largeArgumentBytes / (UPLOAD_BYTES_PER_SECOND_MIN / 1000)));
         try {
             var out = new BufferedOutputStream(client.out(), 1 << 16);
-            CommandEncoder.writeLine(out, "*" + (before.size() + 1 + after.size()));
-            CommandEncoder.writeArguments(out, before);
-            CommandEncoder.writeLine(out, "$" + bytes);
-            large.write(out);
+            CommandEncoder.writeLine(out, "*" + (leadingArguments.size() + 1 + trailingArguments.size()));
+            CommandEncoder.writeArguments(out, leadingArguments);
+            CommandEncoder.writeLine(out, "$" + largeArgumentBytes);
+            largeArgument.write(out);
             CommandEncoder.writeLine(out, "");
-            CommandEncoder.writeArguments(out, after);
+            CommandEncoder.writeArguments(out, trailingArguments);
             out.flush();
         } catch (IOException e) {
             throw markBroken(e);
@@ -169,7 +173,7 @@ public final class ServerConnection implements AutoCloseable {
     /// Reads the next `count` replies, and checks only whether they are errors.
     ///
     /// @param onError called with the zero-based index and the text of each error
-    void readRepliesForErrors(int count, ObjIntConsumer<String> onError) {
+    void readRepliesAndReportErrors(int count, ObjIntConsumer<String> onError) {
         var replies = flushAndRead(count);
         for (int i = 0; i < count; i++) {
             if (replies.get(i) instanceof Status status && status.isError()) {
@@ -210,14 +214,14 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /// Sets the timeout for replies; initially 5 seconds.
-    void setTimeoutMs(int ms) {
-        timeoutMs = ms;
-        applyTimeout(ms);
+    void setTimeoutMs(int newTimeoutMs) {
+        timeoutMs = newTimeoutMs;
+        setSocketTimeoutMs(newTimeoutMs);
     }
 
-    private void applyTimeout(int ms) {
+    private void setSocketTimeoutMs(int socketTimeoutMs) {
         try {
-            client.setTimeoutMs(ms);
+            client.setTimeoutMs(socketTimeoutMs);
         } catch (IOException e) {
             throw markBroken(e);
         }
@@ -242,15 +246,15 @@ public final class ServerConnection implements AutoCloseable {
         return words.stream().map(word -> word.getBytes(UTF_8)).toArray(byte[][]::new);
     }
 
-    /// @param strings converts each simple string and bulk string
-    private static @Nullable Object convertReply(@Nullable Object reply, Function<byte[], Object> strings) {
+    /// @param stringConverter converts each simple string and bulk string
+    private static @Nullable Object convertReply(@Nullable Object reply, Function<byte[], Object> stringConverter) {
         return switch (reply) {
             case Status status when status.isError() -> "(error) " + new String(status.bytes(), UTF_8);
-            case Status status -> strings.apply(status.bytes());
-            case byte[] bytes -> strings.apply(bytes);
+            case Status status -> stringConverter.apply(status.bytes());
+            case byte[] bytes -> stringConverter.apply(bytes);
             case List<?> list -> {
                 var elements = new ArrayList<@Nullable Object>();
-                list.forEach(element -> elements.add(convertReply(element, strings)));
+                list.forEach(element -> elements.add(convertReply(element, stringConverter)));
                 yield elements;
             }
             case null, default -> reply;
@@ -259,11 +263,13 @@ public final class ServerConnection implements AutoCloseable {
 
     private NoAnswerException markBroken(Exception e) {
         isBroken = true;
-        Throwable root = e;
-        while (root.getCause() != null || root.getSuppressed().length > 0) {
-            root = root.getCause() != null ? root.getCause() : root.getSuppressed()[0];
+        Throwable rootCause = e;
+        while (rootCause.getCause() != null || rootCause.getSuppressed().length > 0) {
+            rootCause = rootCause.getCause() != null
+                    ? rootCause.getCause()
+                    : rootCause.getSuppressed()[0];
         }
-        var reason = e instanceof EOFException ? "unexpected end of stream." : String.valueOf(root.getMessage());
+        var reason = e instanceof EOFException ? "unexpected end of stream." : String.valueOf(rootCause.getMessage());
         return new NoAnswerException(address.displayText() + " does not answer: " + reason.toLowerCase(Locale.ROOT));
     }
 

@@ -40,12 +40,12 @@ final class TlsOptions {
 
     /// The same certificates for another server, which may or may not use TLS.
     TlsOptions withEnabled(boolean isEnabled) {
-        var others = new TlsOptions();
-        others.isTlsEnabled = isEnabled;
-        others.certificateFile = certificateFile;
-        others.privateKeyFile = privateKeyFile;
-        others.caCertificateFile = caCertificateFile;
-        return others;
+        var copy = new TlsOptions();
+        copy.isTlsEnabled = isEnabled;
+        copy.certificateFile = certificateFile;
+        copy.privateKeyFile = privateKeyFile;
+        copy.caCertificateFile = caCertificateFile;
+        return copy;
     }
 
     /// The TLS context; null if TLS is not used.
@@ -74,10 +74,10 @@ final class TlsOptions {
     }
 
     /// Like the servers and redis-cli, it does not check the host names in certificates.
-    private static JdkSslContext contextWithoutCertificate(Path authority) {
+    private static JdkSslContext contextWithoutCertificate(Path caFile) {
         try {
             return (JdkSslContext) SslContextBuilder.forClient()
-                    .trustManager(authority.toFile())
+                    .trustManager(caFile.toFile())
                     .sslProvider(SslProvider.JDK)
                     .endpointIdentificationAlgorithm("")
                     .build();
@@ -87,21 +87,21 @@ final class TlsOptions {
     }
 
     /// The result reads the files again when they change, because the console outlives a certificate.
-    private static TlsContext contextWithCertificate(Path certificate, Path key, Path authority) {
+    private static TlsContext contextWithCertificate(Path certificatePath, Path key, Path caFile) {
         var directives = List.of(
                 "--tls-cert-file",
-                certificate.toString(),
+                certificatePath.toString(),
                 "--tls-key-file",
                 key.toString(),
                 "--tls-ca-cert-file",
-                authority.toString(),
+                caFile.toString(),
                 "--tls-cluster",
                 "yes");
         try {
-            var made = new TlsContext();
-            made.configure(TlsDirectives.read(
+            var tlsContext = new TlsContext();
+            tlsContext.configure(TlsDirectives.read(
                     ConfigSources.read(directives), Path.of("").toAbsolutePath()));
-            return made;
+            return tlsContext;
         } catch (TlsException | ConfigFileException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }

@@ -28,31 +28,31 @@ final class ClientList {
 
     /// What one node reported about its connections.
     ///
-    /// @param atNs the time of the reading, by `System.nanoTime()`
-    /// @param connections the fields of each connection, by its id
-    record Reading(HostAndPort node, long atNs, Map<String, Map<String, String>> connections) {
+    /// @param readAtNs the time of the reading, by `System.nanoTime()`
+    /// @param fieldsByClientId the fields of each connection, by its id
+    record Reading(HostAndPort node, long readAtNs, Map<String, Map<String, String>> fieldsByClientId) {
         static Reading of(HostAndPort node, long atNs, String reply) {
-            var connections = new HashMap<String, Map<String, String>>();
+            var fieldsByClientId = new HashMap<String, Map<String, String>>();
             reply.lines().forEach(line -> {
                 var fields = parseFields(line);
-                connections.put(fields.getOrDefault("id", ""), fields);
+                fieldsByClientId.put(fields.getOrDefault("id", ""), fields);
             });
-            return new Reading(node, atNs, connections);
+            return new Reading(node, atNs, fieldsByClientId);
         }
 
         private static Map<String, String> parseFields(String line) {
             var fields = new HashMap<String, String>();
             for (var field : line.split(" ", -1)) {
-                int equals = field.indexOf('=');
-                if (equals > 0) {
-                    fields.put(field.substring(0, equals), field.substring(equals + 1));
+                int equalsSignIndex = field.indexOf('=');
+                if (equalsSignIndex > 0) {
+                    fields.put(field.substring(0, equalsSignIndex), field.substring(equalsSignIndex + 1));
                 }
             }
             return fields;
         }
     }
 
-    private record Who(String host, String name, String user) {
+    private record Who(String host, String clientName, String user) {
         static Who of(Map<String, String> fields) {
             var address = fields.getOrDefault("addr", "");
             return new Who(
@@ -71,22 +71,32 @@ final class ClientList {
         double bytesOutPerSecond;
         long memoryBytes;
         long subscriptionCount;
-        long idleSeconds = Long.MAX_VALUE;
-        String address = "";
+        long idleSecondsMin = Long.MAX_VALUE;
+        String lastClientAddress = "";
         String lastCommand = "";
 
-        void addConnection(HostAndPort node, Map<String, String> before, Map<String, String> now, double seconds) {
+        void addConnection(
+                HostAndPort node,
+                Map<String, String> previousFields,
+                Map<String, String> currentFields,
+                double elapsedSeconds) {
             nodes.add(node);
             connectionCount++;
-            commandsPerSecond += (numberField(now, "tot-cmds") - numberField(before, "tot-cmds")) / seconds;
-            bytesInPerSecond += (numberField(now, "tot-net-in") - numberField(before, "tot-net-in")) / seconds;
-            bytesOutPerSecond += (numberField(now, "tot-net-out") - numberField(before, "tot-net-out")) / seconds;
-            memoryBytes += numberField(now, "tot-mem");
-            subscriptionCount += numberField(now, "sub") + numberField(now, "psub") + numberField(now, "ssub");
-            address = now.getOrDefault("addr", "");
-            if (numberField(now, "idle") < idleSeconds) {
-                idleSeconds = numberField(now, "idle");
-                lastCommand = now.getOrDefault("cmd", "").replace('|', ' ');
+            commandsPerSecond +=
+                    (numberField(currentFields, "tot-cmds") - numberField(previousFields, "tot-cmds")) / elapsedSeconds;
+            bytesInPerSecond += (numberField(currentFields, "tot-net-in") - numberField(previousFields, "tot-net-in"))
+                    / elapsedSeconds;
+            bytesOutPerSecond +=
+                    (numberField(currentFields, "tot-net-out") - numberField(previousFields, "tot-net-out"))
+                            / elapsedSeconds;
+            memoryBytes += numberField(currentFields, "tot-mem");
+            subscriptionCount += numberField(currentFields, "sub")
+                    + numberField(currentFields, "psub")
+                    + numberField(currentFields, "ssub");
+            lastClientAddress = currentFields.getOrDefault("addr", "");
+            if (numberField(currentFields, "idle") < idleSecondsMin) {
+                idleSecondsMin = numberField(currentFields, "idle");
+                lastCommand = currentFields.getOrDefault("cmd", "").replace('|', ' ');
             }
         }
     }
@@ -96,49 +106,55 @@ final class ClientList {
     }
 
     JsonNode sampleClients() {
-        var view = session.monitor.view();
-        var answering = view.map().getNodesList().stream()
+        var view = session.clusterMonitor.latestView();
+        var reachableNodes = view.map().getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)
                 .map(HostAndPort::of)
                 .toList();
-        var before = Parallel.askAll(answering, this::readConnections);
+        var firstReadings = Parallel.mapInParallel(reachableNodes, this::readConnections);
         Pause.sleep(SAMPLE_INTERVAL);
-        return toJson(before, Parallel.askAll(answering, this::readConnections));
+        return toJson(firstReadings, Parallel.mapInParallel(reachableNodes, this::readConnections));
     }
 
     /// Reads a node's connections. The reading is empty if the node does not answer.
     private Reading readConnections(HostAndPort node) {
-        try (var resp = new ServerConnection(node, session.credentials)) {
-            var reply = Replies.requireNoError(resp.call(List.of("CLIENT", "LIST")));
+        try (var connection = new ServerConnection(node, session.credentials)) {
+            var reply = Replies.requireNoError(connection.call(List.of("CLIENT", "LIST")));
             return Reading.of(node, System.nanoTime(), reply);
         } catch (NoAnswerException e) {
             return new Reading(node, System.nanoTime(), Map.of());
         }
     }
 
-    /// @param before the earlier reading of each node, in the same order as `now`
-    static JsonNode toJson(List<Reading> before, List<Reading> now) {
+    /// @param previousReadings the earlier reading of each node, in the same order as `currentReadings`
+    static JsonNode toJson(List<Reading> previousReadings, List<Reading> currentReadings) {
         var rows = new HashMap<Who, Row>();
-        int total = 0;
-        for (int i = 0; i < now.size(); i++) {
-            var reading = now.get(i);
-            var last = before.get(i);
-            double seconds = (reading.atNs - last.atNs) / 1e9;
-            total += reading.connections.size();
-            reading.connections.forEach((id, fields) -> {
-                var none = last.connections.isEmpty() ? fields : Map.<String, String>of(); // it did not answer
+        int totalConnectionCount = 0;
+        for (int i = 0; i < currentReadings.size(); i++) {
+            var reading = currentReadings.get(i);
+            var previousReading = previousReadings.get(i);
+            double elapsedSeconds = (reading.readAtNs - previousReading.readAtNs) / 1e9;
+            totalConnectionCount += reading.fieldsByClientId.size();
+            reading.fieldsByClientId.forEach((id, fields) -> {
+                var fallbackPreviousFields = previousReading.fieldsByClientId.isEmpty()
+                        ? fields
+                        : Map.<String, String>of(); // it did not answer
                 rows.computeIfAbsent(Who.of(fields), application -> new Row())
-                        .addConnection(reading.node, last.connections.getOrDefault(id, none), fields, seconds);
+                        .addConnection(
+                                reading.node,
+                                previousReading.fieldsByClientId.getOrDefault(id, fallbackPreviousFields),
+                                fields,
+                                elapsedSeconds);
             });
         }
-        var root = Json.newObject().put("total", total);
+        var root = Json.newObject().put("total", totalConnectionCount);
         var list = root.putArray("clients");
         for (var entry : topRows(rows)) {
             var application = entry.getKey();
             var row = entry.getValue();
             list.addObject()
-                    .put("address", row.connectionCount == 1 ? row.address : application.host)
-                    .put("name", application.name)
+                    .put("address", row.connectionCount == 1 ? row.lastClientAddress : application.host)
+                    .put("name", application.clientName)
                     .put("user", application.user)
                     .put(
                             "node",
@@ -152,7 +168,7 @@ final class ClientList {
                     .put("memory", row.memoryBytes)
                     .put("channels", row.subscriptionCount)
                     .put("command", row.lastCommand)
-                    .put("idleSeconds", row.idleSeconds);
+                    .put("idleSeconds", row.idleSecondsMin);
         }
         return root;
     }
@@ -163,13 +179,13 @@ final class ClientList {
                 Comparator.comparingDouble(entry -> -entry.getValue().commandsPerSecond);
         Comparator<Map.Entry<Who, Row>> byConnections =
                 Comparator.comparingInt(entry -> -entry.getValue().connectionCount);
-        var all = new ArrayList<>(rows.entrySet());
-        var busy = new HashSet<>(
-                all.stream().sorted(byCommands).limit(TOP_ROW_COUNT).toList());
-        all.sort(byConnections.thenComparing(byCommands));
-        var many = all.subList(0, Math.min(TOP_ROW_COUNT, all.size()));
-        busy.addAll(many);
-        return all.stream().filter(busy::contains).toList();
+        var allRows = new ArrayList<>(rows.entrySet());
+        var selectedRows = new HashSet<>(
+                allRows.stream().sorted(byCommands).limit(TOP_ROW_COUNT).toList());
+        allRows.sort(byConnections.thenComparing(byCommands));
+        var rowsWithMostConnections = allRows.subList(0, Math.min(TOP_ROW_COUNT, allRows.size()));
+        selectedRows.addAll(rowsWithMostConnections);
+        return allRows.stream().filter(selectedRows::contains).toList();
     }
 
     private static long numberField(Map<String, String> fields, String name) {

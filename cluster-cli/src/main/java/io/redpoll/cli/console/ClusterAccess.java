@@ -29,19 +29,19 @@ final class ClusterAccess {
     private static final long READ_TIMEOUT_SECONDS = 2;
 
     private final ClusterOptions options;
-    private final @Nullable HostAndPort seed;
+    private final @Nullable HostAndPort seedAddress;
 
     /// The nodes of the latest map; empty if no map was read yet. Nodes that answered are listed first.
-    private volatile List<HostAndPort> nodes = List.of();
+    private volatile List<HostAndPort> nodesReachableFirst = List.of();
 
     /// The latest map, with which the nodes are found if no sentinel answers.
     private volatile ClusterMap latestMap = ClusterMap.getDefaultInstance();
 
     private volatile @Nullable Sentinels sentinels;
 
-    ClusterAccess(ClusterOptions options, @Nullable HostAndPort seed) {
+    ClusterAccess(ClusterOptions options, @Nullable HostAndPort seedAddress) {
         this.options = options;
-        this.seed = seed;
+        this.seedAddress = seedAddress;
     }
 
     /// Finds the present nodes with the options of the command line. The first time, this also loads most classes,
@@ -57,14 +57,14 @@ final class ClusterAccess {
     }
 
     void rememberView(ClusterView view) {
-        var ordered = new ArrayList<HostAndPort>();
+        var reachableFirst = new ArrayList<HostAndPort>();
         for (boolean isAnswering : new boolean[] {true, false}) {
             view.map().getNodesList().stream()
                     .filter(node -> (view.status(node.getId()) != null) == isAnswering)
                     .map(HostAndPort::of)
-                    .forEach(ordered::add);
+                    .forEach(reachableFirst::add);
         }
-        nodes = List.copyOf(ordered);
+        nodesReachableFirst = List.copyOf(reachableFirst);
         latestMap = view.map();
     }
 
@@ -72,23 +72,23 @@ final class ClusterAccess {
     ///
     /// @param timeoutSeconds how long to wait for the answer of a sentinel or a node
     Sentinels sentinels(Credentials credentials, RpcChannels channels, long timeoutSeconds) {
-        var known = sentinels;
-        if (known == null) {
-            known = findSentinels(options.withCredentials(credentials), channels);
-            sentinels = known;
+        var cachedSentinels = sentinels;
+        if (cachedSentinels == null) {
+            cachedSentinels = findSentinels(options.withCredentials(credentials), channels);
+            sentinels = cachedSentinels;
         }
-        return known.withCredentials(credentials, channels, timeoutSeconds, latestMap);
+        return cachedSentinels.withCredentials(credentials, channels, timeoutSeconds, latestMap);
     }
 
-    private Sentinels findSentinels(ClusterOptions cluster, RpcChannels channels) {
-        for (var node : nodes) {
+    private Sentinels findSentinels(ClusterOptions clusterOptions, RpcChannels channels) {
+        for (var node : nodesReachableFirst) {
             try {
-                return cluster.findSentinels(node, channels);
+                return clusterOptions.findSentinels(node, channels);
             } catch (OperatorException silent) {
                 // another node may know them
             }
         }
-        return cluster.findSentinels(seed, channels);
+        return clusterOptions.findSentinels(seedAddress, channels);
     }
 
     /// Forgets the sentinels, so that the nodes are asked for them again the next time.
@@ -134,17 +134,19 @@ final class ClusterAccess {
     }
 
     private void requireAccess(Credentials credentials) {
-        var silent = new OperatorException("no node is known");
-        for (var node : nodes.isEmpty() ? List.of(ClusterOptions.nodeOrDefault(seed)) : nodes) {
-            try (var resp = new ServerConnection(node, credentials, TIMEOUT_MS)) {
+        var lastFailure = new OperatorException("no node is known");
+        for (var node : nodesReachableFirst.isEmpty()
+                ? List.of(ClusterOptions.nodeOrDefault(seedAddress))
+                : nodesReachableFirst) {
+            try (var connection = new ServerConnection(node, credentials, TIMEOUT_MS)) {
                 for (var command : REQUIRED_COMMANDS) {
-                    Replies.requireNoError(resp.call(command));
+                    Replies.requireNoError(connection.call(command));
                 }
                 return;
             } catch (NoAnswerException e) {
-                silent = e;
+                lastFailure = e;
             }
         }
-        throw silent;
+        throw lastFailure;
     }
 }

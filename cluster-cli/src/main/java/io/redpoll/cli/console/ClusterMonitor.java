@@ -35,12 +35,12 @@ final class ClusterMonitor implements AutoCloseable {
     private static final Duration FULL_CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /// The history has one sample per second for the last 15 minutes, and one per 20 seconds for 24 hours.
-    private static final int RECENT_SAMPLE_COUNT = 900;
+    private static final int RECENT_HISTORY_SAMPLES_MAX = 900;
 
-    private static final int DAY_SAMPLE_STEP_SECONDS = 20;
-    private static final int DAY_SAMPLE_COUNT = 24 * 3600 / DAY_SAMPLE_STEP_SECONDS;
+    private static final int DAY_HISTORY_INTERVAL_SECONDS = 20;
+    private static final int DAY_HISTORY_SAMPLES_MAX = 24 * 3600 / DAY_HISTORY_INTERVAL_SECONDS;
 
-    private static final int COMMAND_WINDOW_SECONDS = 10;
+    private static final int COMMAND_STATS_WINDOW_SECONDS = 10;
     private static final int SLOWEST_COMMANDS_MAX = 10;
 
     /// The cluster as a page shows it.
@@ -48,40 +48,40 @@ final class ClusterMonitor implements AutoCloseable {
     /// @param sequenceNumber increases with each state
     record State(long sequenceNumber, ObjectNode json) {}
 
-    private final ClusterAccess access;
+    private final ClusterAccess clusterAccess;
     private final List<Thread> threads;
-    private final Failovers failovers = new Failovers();
-    private final History recentHistory = new History(RECENT_SAMPLE_COUNT);
-    private final History dayHistory = new History(DAY_SAMPLE_COUNT);
+    private final Failovers failoverTracker = new Failovers();
+    private final History recentHistory = new History(RECENT_HISTORY_SAMPLES_MAX);
+    private final History dayHistory = new History(DAY_HISTORY_SAMPLES_MAX);
     private final Deque<Map<String, ActivityStats>> activityWindow = new ArrayDeque<>();
 
     private @Nullable Credentials credentials;
     private long firstPollAtMs;
-    private Map<String, ActivityStats> activities = Map.of();
+    private Map<String, ActivityStats> latestActivityByNodeId = Map.of();
     private long sampleCount;
 
     /// The findings of the last check. `checkedSummary` summarizes the state of the cluster before that check
     /// began.
-    private @Nullable ArrayNode findings;
+    private @Nullable ArrayNode checkupFindings;
 
-    private String summaryAtLastCheck = "";
-    private @Nullable ClusterView view;
-    private State state = new State(0, Json.newObject());
+    private String fingerprintAtLastCheckup = "";
+    private @Nullable ClusterView latestView;
+    private State publishedState = new State(0, Json.newObject());
     /// Whether the current state was read with earlier credentials, which the cluster may have refused.
     private boolean isStateFromOldCredentials;
 
     private boolean isClosed;
 
-    ClusterMonitor(ClusterAccess access) {
-        this.access = access;
+    ClusterMonitor(ClusterAccess clusterAccess) {
+        this.clusterAccess = clusterAccess;
         threads = List.of(
                 Thread.ofPlatform().daemon().name("monitor").start(() -> repeatUntilClosed(this::pollLoop)),
-                Thread.ofPlatform().daemon().name("checkup").start(() -> repeatUntilClosed(this::checkLoop)));
+                Thread.ofPlatform().daemon().name("checkup").start(() -> repeatUntilClosed(this::checkupLoop)));
     }
 
     /// Polls the cluster with these credentials from now on. Polling starts with the first call.
-    synchronized void useCredentials(Credentials login) {
-        credentials = login;
+    synchronized void useCredentials(Credentials newCredentials) {
+        credentials = newCredentials;
         isStateFromOldCredentials = true;
         notifyAll();
     }
@@ -93,12 +93,12 @@ final class ClusterMonitor implements AutoCloseable {
 
     /// Whether there are no credentials yet, or the last poll has failed.
     synchronized boolean isPollingFailing() {
-        return credentials == null || state.json.has("error");
+        return credentials == null || publishedState.json.has("error");
     }
 
     private interface Work {
         /// Works with these credentials, and returns when they have been replaced.
-        void run(Credentials login) throws InterruptedException;
+        void run(Credentials activeCredentials) throws InterruptedException;
     }
 
     private void repeatUntilClosed(Work work) {
@@ -118,64 +118,67 @@ final class ClusterMonitor implements AutoCloseable {
         return credentials;
     }
 
-    private void pollLoop(Credentials login) throws InterruptedException {
-        try (var channels = new RpcChannels(login);
-                var reader = new ActivityReader(login)) {
+    private void pollLoop(Credentials activeCredentials) throws InterruptedException {
+        try (var channels = new RpcChannels(activeCredentials);
+                var reader = new ActivityReader(activeCredentials)) {
             Sentinels sentinels = null;
-            while (login == credentials()) {
-                long beganNs = System.nanoTime();
+            while (activeCredentials == credentials()) {
+                long pollStartNs = System.nanoTime();
                 try {
-                    sentinels = sentinels == null ? access.sentinels(login, channels, READ_TIMEOUT_SECONDS) : sentinels;
+                    sentinels = sentinels == null
+                            ? clusterAccess.sentinels(activeCredentials, channels, READ_TIMEOUT_SECONDS)
+                            : sentinels;
                     pollOnce(sentinels, channels, reader);
-                    if (sentinels.isMapFromNodes()) {
-                        access.forgetSentinels(); // others may have replaced them
+                    if (sentinels.wasLastMapReadFromNodes()) {
+                        clusterAccess.forgetSentinels(); // others may have replaced them
                         sentinels = null;
                     }
                 } catch (RuntimeException e) {
                     publishState(null, Json.newObject().put("error", String.valueOf(e.getMessage())));
-                    access.forgetSentinels();
+                    clusterAccess.forgetSentinels();
                     sentinels = null;
                 }
-                Thread.sleep(POLL_INTERVAL.minusNanos(Math.min(POLL_INTERVAL.toNanos(), System.nanoTime() - beganNs)));
+                Thread.sleep(
+                        POLL_INTERVAL.minusNanos(Math.min(POLL_INTERVAL.toNanos(), System.nanoTime() - pollStartNs)));
             }
         }
     }
 
     /// Publishes the state before it reads the counters, because a node may be slow to send them.
     private void pollOnce(Sentinels sentinels, RpcChannels channels, ActivityReader reader) {
-        var current = ClusterView.fetch(sentinels.readLatestMap(), channels, READ_TIMEOUT_SECONDS);
-        access.rememberView(current);
+        var currentView = ClusterView.fetch(sentinels.readLatestMap(), channels, READ_TIMEOUT_SECONDS);
+        clusterAccess.rememberView(currentView);
         long nowMs = System.currentTimeMillis();
         firstPollAtMs = firstPollAtMs == 0 ? nowMs : firstPollAtMs;
-        failovers.detectFailovers(current, nowMs, System.nanoTime());
-        publishState(current, clusterStateJson(current, sentinels));
-        activities = reader.readActivityByNode(current);
-        if (!activities.isEmpty()) {
-            recentHistory.addSample(nowMs, activities);
-            addToActivityWindow(activities);
-            if (sampleCount++ % DAY_SAMPLE_STEP_SECONDS == 0) {
-                dayHistory.addSample(nowMs, activities);
-                var nodes = current.map().getNodesList().stream()
+        failoverTracker.detectFailovers(currentView, nowMs, System.nanoTime());
+        publishState(currentView, clusterStateJson(currentView, sentinels));
+        latestActivityByNodeId = reader.readActivityByNode(currentView);
+        if (!latestActivityByNodeId.isEmpty()) {
+            recentHistory.addSample(nowMs, latestActivityByNodeId);
+            addToActivityWindow(latestActivityByNodeId);
+            if (sampleCount++ % DAY_HISTORY_INTERVAL_SECONDS == 0) {
+                dayHistory.addSample(nowMs, latestActivityByNodeId);
+                var nodeIds = currentView.map().getNodesList().stream()
                         .map(NodeEntry::getId)
                         .toList();
-                recentHistory.retainNodes(nodes);
-                dayHistory.retainNodes(nodes);
+                recentHistory.retainNodes(nodeIds);
+                dayHistory.retainNodes(nodeIds);
             }
         }
     }
 
     /// Runs a full check periodically, and immediately after each change.
-    private void checkLoop(Credentials login) throws InterruptedException {
-        try (var channels = new RpcChannels(login)) {
-            while (login == credentials()) {
-                var before = awaitChange();
+    private void checkupLoop(Credentials activeCredentials) throws InterruptedException {
+        try (var channels = new RpcChannels(activeCredentials)) {
+            while (activeCredentials == credentials()) {
+                var fingerprintBeforeCheckup = awaitChangeOrCheckupDue();
                 try {
-                    var sentinels = access.sentinels(login, channels, READ_TIMEOUT_SECONDS);
-                    var found = Checkup.toJson(Checkup.examineCluster(sentinels, login, channels));
+                    var sentinels = clusterAccess.sentinels(activeCredentials, channels, READ_TIMEOUT_SECONDS);
+                    var newFindings = Checkup.toJson(Checkup.examineCluster(sentinels, activeCredentials, channels));
                     synchronized (this) {
-                        if (login == credentials) {
-                            findings = found;
-                            summaryAtLastCheck = before;
+                        if (activeCredentials == credentials) {
+                            checkupFindings = newFindings;
+                            fingerprintAtLastCheckup = fingerprintBeforeCheckup;
                         }
                     }
                 } catch (RuntimeException e) {
@@ -187,99 +190,102 @@ final class ClusterMonitor implements AutoCloseable {
 
     /// Waits until the cluster has changed since the last check, but no longer than the regular interval between
     /// checks.
-    private synchronized String awaitChange() throws InterruptedException {
-        long endNs = System.nanoTime() + FULL_CHECK_INTERVAL.toNanos();
-        while (view == null || (clusterSummary(view).equals(summaryAtLastCheck) && System.nanoTime() - endNs < 0)) {
+    private synchronized String awaitChangeOrCheckupDue() throws InterruptedException {
+        long deadlineNs = System.nanoTime() + FULL_CHECK_INTERVAL.toNanos();
+        while (latestView == null
+                || (clusterFingerprint(latestView).equals(fingerprintAtLastCheckup)
+                        && System.nanoTime() - deadlineNs < 0)) {
             wait(POLL_INTERVAL.toMillis());
         }
-        return clusterSummary(view);
+        return clusterFingerprint(latestView);
     }
 
     /// The map version and the nodes that do not answer. If this text changes, a check may have a different result.
-    private static String clusterSummary(ClusterView view) {
+    private static String clusterFingerprint(ClusterView view) {
         return view.map().getVersion() + " "
-                + new TreeSet<>(view.silentNodeErrors().keySet());
+                + new TreeSet<>(view.errorByUnresponsiveNodeId().keySet());
     }
 
     private synchronized void addToActivityWindow(Map<String, ActivityStats> activities) {
         activityWindow.addLast(activities);
-        if (activityWindow.size() > COMMAND_WINDOW_SECONDS) {
+        if (activityWindow.size() > COMMAND_STATS_WINDOW_SECONDS) {
             activityWindow.removeFirst();
         }
     }
 
     /// The commands that took most time in the last ten seconds.
-    synchronized ArrayNode slowestCommands(Collection<String> nodes) {
-        var sum = ActivityStats.NONE;
+    synchronized ArrayNode slowestCommands(Collection<String> nodeIds) {
+        var totalActivity = ActivityStats.NONE;
         for (var activities : activityWindow) {
-            for (var node : nodes) {
-                sum = sum.plus(activities.getOrDefault(node, ActivityStats.NONE));
+            for (var node : nodeIds) {
+                totalActivity = totalActivity.plus(activities.getOrDefault(node, ActivityStats.NONE));
             }
         }
-        int seconds = Math.max(1, activityWindow.size());
+        int windowSeconds = Math.max(1, activityWindow.size());
         var list = Json.newObject().putArray("commands");
-        sum.commands().entrySet().stream()
+        totalActivity.timeByCommand().entrySet().stream()
                 .sorted(Comparator.comparingLong(entry -> -entry.getValue().totalUs()))
                 .limit(SLOWEST_COMMANDS_MAX)
                 .forEach(entry -> list.addObject()
                         .put("command", entry.getKey().replace('|', ' '))
-                        .put("calls", (double) entry.getValue().calls() / seconds)
-                        .put("microseconds", (double) entry.getValue().totalUs() / seconds));
+                        .put("calls", (double) entry.getValue().callCount() / windowSeconds)
+                        .put("microseconds", (double) entry.getValue().totalUs() / windowSeconds));
         return list;
     }
 
-    private synchronized ObjectNode clusterStateJson(ClusterView current, Sentinels sentinels) {
-        var json = ClusterJson.of(current);
-        var nodes = (ArrayNode) NodesCommand.toJson(current).get("nodes");
+    private synchronized ObjectNode clusterStateJson(ClusterView currentView, Sentinels sentinels) {
+        var json = ClusterJson.of(currentView);
+        var nodes = (ArrayNode) NodesCommand.toJson(currentView).get("nodes");
         for (var node : nodes) {
-            var activity = activities.getOrDefault(node.get("id").asString(), ActivityStats.NONE);
-            var values = ((ObjectNode) node).putObject("activity");
+            var activity = latestActivityByNodeId.getOrDefault(node.get("id").asString(), ActivityStats.NONE);
+            var activityJson = ((ObjectNode) node).putObject("activity");
             for (var metric : Metric.values()) {
                 double value = activity.value(metric);
-                values.put(metric.jsonName(), Double.isNaN(value) ? null : Math.round(value));
+                activityJson.put(metric.jsonName(), Double.isNaN(value) ? null : Math.round(value));
             }
         }
         json.set("nodes", nodes);
-        if (findings != null) {
-            json.set("findings", findings);
+        if (checkupFindings != null) {
+            json.set("findings", checkupFindings);
         }
-        json.put("checking", !clusterSummary(current).equals(summaryAtLastCheck));
-        json.set("failovers", failovers.toJson());
+        json.put("checking", !clusterFingerprint(currentView).equals(fingerprintAtLastCheckup));
+        json.set("failovers", failoverTracker.toJson());
         json.put("since", firstPollAtMs);
         var addresses = json.putArray("sentinels");
         sentinels.addresses().forEach(sentinel -> addresses.add(sentinel.displayText()));
         return json;
     }
 
-    private synchronized void publishState(@Nullable ClusterView current, ObjectNode json) {
-        view = current == null ? view : current;
-        state = new State(state.sequenceNumber + 1, json);
+    private synchronized void publishState(@Nullable ClusterView currentView, ObjectNode json) {
+        latestView = currentView == null ? latestView : currentView;
+        publishedState = new State(publishedState.sequenceNumber + 1, json);
         isStateFromOldCredentials = false;
         notifyAll();
     }
 
-    /// Waits for the next state of the cluster, or returns the current one if it is newer than `lastSeenNumber`.
+    /// Waits for the next state of the cluster, or returns the current one if it is newer than
+    /// `lastSeenSequenceNumber`.
     ///
-    /// @param lastSeenNumber the number of the last returned state; 0 for none
+    /// @param lastSeenSequenceNumber the number of the last returned state; 0 for none
     /// @throws OperatorException if the console ends
-    synchronized State awaitNextState(long lastSeenNumber) throws InterruptedException {
-        while (!isClosed && (isStateFromOldCredentials || state.sequenceNumber <= lastSeenNumber)) {
+    synchronized State awaitNextState(long lastSeenSequenceNumber) throws InterruptedException {
+        while (!isClosed && (isStateFromOldCredentials || publishedState.sequenceNumber <= lastSeenSequenceNumber)) {
             wait();
         }
         if (isClosed) {
             throw new OperatorException("the console has ended");
         }
-        return state;
+        return publishedState;
     }
 
     /// The last known state of the cluster.
     ///
     /// @throws OperatorException if there is none yet
-    synchronized ClusterView view() {
-        if (view == null) {
-            throw new OperatorException(state.json.path("error").asString("the cluster has not answered yet"));
+    synchronized ClusterView latestView() {
+        if (latestView == null) {
+            throw new OperatorException(publishedState.json.path("error").asString("the cluster has not answered yet"));
         }
-        return view;
+        return latestView;
     }
 
     History recentHistory() {

@@ -28,7 +28,7 @@ final class CommandDocs {
     /// Runs a subcommand of COMMAND. Many users may not run it, but its replies are the same for everybody and contain
     /// no data. So the console tries its own credentials first.
     @Nullable
-    Object runSubcommand(Session session, Object... arguments) {
+    Object runCommandIntrospection(Session session, Object... arguments) {
         var words = Stream.concat(Stream.of("COMMAND"), Stream.of(arguments)).toArray();
         try {
             return callAnyMaster(session, consoleCredentials, words);
@@ -41,28 +41,32 @@ final class CommandDocs {
     }
 
     private static @Nullable Object callAnyMaster(Session session, Credentials credentials, Object[] words) {
-        try (var resp = new ServerConnection(Nodes.anyMaster(session.monitor.view()), credentials)) {
-            return Replies.callOrThrow(resp, words);
+        try (var connection =
+                new ServerConnection(Nodes.anyReachableMaster(session.clusterMonitor.latestView()), credentials)) {
+            return Replies.callOrThrow(connection, words);
         }
     }
 
     /// All commands and subcommands with their summary and syntax.
     JsonNode allCommandsJson(Session session) {
         var root = Json.newObject();
-        addCommands(asList(runSubcommand(session, "DOCS")), root.putArray("commands"));
+        addCommands(asList(runCommandIntrospection(session, "DOCS")), root.putArray("commands"));
         return root;
     }
 
-    private static void addCommands(List<?> commands, ArrayNode to) {
-        for (int i = 0; i + 1 < commands.size(); i += 2) {
-            var docs = commands.get(i + 1);
-            var command = to.addObject()
-                    .put("name", displayText(commands.get(i)).replace('|', ' ').toUpperCase(Locale.ROOT))
+    private static void addCommands(List<?> namesAndDocs, ArrayNode jsonArray) {
+        for (int i = 0; i + 1 < namesAndDocs.size(); i += 2) {
+            var docs = namesAndDocs.get(i + 1);
+            var command = jsonArray
+                    .addObject()
+                    .put(
+                            "name",
+                            displayText(namesAndDocs.get(i)).replace('|', ' ').toUpperCase(Locale.ROOT))
                     .put("syntax", argumentsSyntax(fieldValue(docs, "arguments"), " "));
             for (var name : List.of("summary", "complexity")) {
                 command.put(name, fieldValue(docs, name) instanceof byte[] text ? displayText(text) : "");
             }
-            addCommands(asList(fieldValue(docs, "subcommands")), to);
+            addCommands(asList(fieldValue(docs, "subcommands")), jsonArray);
         }
     }
 

@@ -23,37 +23,37 @@ final class CommandLine {
     private static final int TIMEOUT_SECONDS = 5;
 
     private final Session session;
-    private final CommandDocs docs;
+    private final CommandDocs commandDocs;
     private final boolean isReadOnly;
 
-    CommandLine(Session session, CommandDocs docs, boolean isReadOnly) {
+    CommandLine(Session session, CommandDocs commandDocs, boolean isReadOnly) {
         this.session = session;
-        this.docs = docs;
+        this.commandDocs = commandDocs;
         this.isReadOnly = isReadOnly;
     }
 
     /// Returns the node and either the `reply` or a `warning`. After a warning, the request can be repeated with
     /// `confirmed`.
     ///
-    /// @param body has the `line` and, if the user has chosen one, the `node`
-    JsonNode run(JsonNode body) {
-        var words = ConfigWords.splitBytes(body.path("line").asString(""));
+    /// @param requestBody has the `line` and, if the user has chosen one, the `node`
+    JsonNode run(JsonNode requestBody) {
+        var words = ConfigWords.splitBytes(requestBody.path("line").asString(""));
         if (words == null || words.isEmpty()) {
             throw new OperatorException(words == null ? "a quote is not closed" : "the command is missing");
         }
         var rules = lookUpRules(words);
         rules.requireAllowed(isReadOnly);
-        if (isReadOnly && rules.name().equals("config|get")) {
+        if (isReadOnly && rules.commandName().equals("config|get")) {
             refuseReadingPasswords(words);
         }
-        var chosen = body.path("node").asString("");
-        var node = chosen.isEmpty()
+        var chosenNodeName = requestBody.path("node").asString("");
+        var node = chosenNodeName.isEmpty()
                 ? chooseTargetNode(words)
-                : HostAndPort.of(session.monitor.view().findNode(chosen));
+                : HostAndPort.of(session.clusterMonitor.latestView().findNode(chosenNodeName));
         var result = Json.newObject().put("node", node.displayText());
         var warning = rules.confirmationWarning();
-        return warning == null || body.path("confirmed").asBoolean(false)
-                ? send(node, rules.name(), words, result)
+        return warning == null || requestBody.path("confirmed").asBoolean(false)
+                ? send(node, rules.commandName(), words, result)
                 : result.put("warning", warning);
     }
 
@@ -69,33 +69,34 @@ final class CommandLine {
     /// Finds the command or its subcommand in the server's table.
     private CommandRules lookUpRules(List<byte[]> words) {
         var name = Replies.displayText(words.getFirst());
-        var info = Replies.asList(Replies.asList(docs.runSubcommand(session, "INFO", words.getFirst()))
-                .getFirst());
-        if (info.isEmpty() || name.contains("|")) {
+        var commandInfo =
+                Replies.asList(Replies.asList(commandDocs.runCommandIntrospection(session, "INFO", words.getFirst()))
+                        .getFirst());
+        if (commandInfo.isEmpty() || name.contains("|")) {
             throw new OperatorException("unknown command '" + name + "'");
         }
-        var subcommands = Replies.asList(info.getLast());
+        var subcommands = Replies.asList(commandInfo.getLast());
         if (words.size() > 1 && !subcommands.isEmpty()) {
-            var wanted = Replies.displayText(words.get(1));
-            info = subcommands.stream()
+            var subcommandName = Replies.displayText(words.get(1));
+            commandInfo = subcommands.stream()
                     .map(Replies::asList)
-                    .filter(each -> Replies.displayText(each.getFirst()).equalsIgnoreCase(name + "|" + wanted))
+                    .filter(each -> Replies.displayText(each.getFirst()).equalsIgnoreCase(name + "|" + subcommandName))
                     .findFirst()
-                    .orElseThrow(() -> new OperatorException("unknown subcommand '" + wanted + "'"));
+                    .orElseThrow(() -> new OperatorException("unknown subcommand '" + subcommandName + "'"));
         }
-        var flags = Stream.of(info.get(2), info.get(6))
+        var flags = Stream.of(commandInfo.get(2), commandInfo.get(6))
                 .flatMap(each -> Replies.asList(each).stream())
                 .map(Replies::displayText)
                 .toList();
-        return new CommandRules(Replies.displayText(info.getFirst()), flags);
+        return new CommandRules(Replies.displayText(commandInfo.getFirst()), flags);
     }
 
     private HostAndPort chooseTargetNode(List<byte[]> words) {
-        var question = new ArrayList<Object>(List.of("GETKEYS"));
-        question.addAll(words);
+        var getKeysArguments = new ArrayList<Object>(List.of("GETKEYS"));
+        getKeysArguments.addAll(words);
         List<?> keys;
         try {
-            keys = Replies.asList(docs.runSubcommand(session, question.toArray()));
+            keys = Replies.asList(commandDocs.runCommandIntrospection(session, getKeysArguments.toArray()));
         } catch (OperatorException e) {
             // COMMAND GETKEYS fails for a command without keys. Other errors must not send a command to any master.
             if (e instanceof NoAnswerException || ClusterAccess.isAuthError(e)) {
@@ -103,16 +104,17 @@ final class CommandLine {
             }
             keys = List.of();
         }
-        var view = session.monitor.view();
-        return keys.isEmpty() ? Nodes.anyMaster(view) : Nodes.masterOf(view, (byte[]) keys.getFirst());
+        var view = session.clusterMonitor.latestView();
+        return keys.isEmpty() ? Nodes.anyReachableMaster(view) : Nodes.masterOf(view, (byte[]) keys.getFirst());
     }
 
-    private JsonNode send(HostAndPort node, String command, List<byte[]> words, ObjectNode result) {
-        try (var resp = new ServerConnection(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
-            resp.call(List.of("READONLY")); // so that a replica serves reads
-            var reader = resp.sendForStreaming(words.toArray(byte[][]::new)).replyReader();
-            var received = reader.readReplyTruncatedTo(REPLY_BYTES_MAX);
-            var reply = isReadOnly ? PasswordHashes.hide(command, received) : received;
+    private JsonNode send(HostAndPort node, String commandName, List<byte[]> words, ObjectNode result) {
+        try (var connection = new ServerConnection(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
+            connection.call(List.of("READONLY")); // so that a replica serves reads
+            var reader =
+                    connection.sendForStreaming(words.toArray(byte[][]::new)).replyReader();
+            var rawReply = reader.readReplyTruncatedTo(REPLY_BYTES_MAX);
+            var reply = isReadOnly ? PasswordHashes.redact(commandName, rawReply) : rawReply;
             return result.put("reply", ReplyText.formatReply(reply))
                     .put("failed", reply instanceof ReplyReader.Status status && status.isError())
                     .put("cut", reader.isTruncated());

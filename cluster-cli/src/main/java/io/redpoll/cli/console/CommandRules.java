@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// What the command line does with a command: run it, ask first, or refuse it.
 ///
-/// @param name as in COMMAND INFO, such as `config|get`
-/// @param flags the command's flags and ACL categories
-record CommandRules(String name, List<String> flags) {
+/// @param commandName as in COMMAND INFO, such as `config|get`
+/// @param flagsAndAclCategories the command's flags and ACL categories
+record CommandRules(String commandName, List<String> flagsAndAclCategories) {
     /// Commands that change nothing, although they lack the flag `readonly`. A command that is added to the server
     /// later counts as a change until it is listed here.
     private static final Set<String> HARMLESS_COMMANDS = parseNames("""
@@ -49,14 +49,16 @@ record CommandRules(String name, List<String> flags) {
 
     /// @throws OperatorException if the command line does not run this command
     void requireAllowed(boolean isReadOnly) {
-        if (CONNECTION_STATE_COMMANDS.contains(name)) {
+        if (CONNECTION_STATE_COMMANDS.contains(commandName)) {
             throw new OperatorException(
                     "each command has its own connection here, so this one would have no effect:" + " use redis-cli");
         }
-        if (STREAMING_COMMANDS.contains(name)) {
+        if (STREAMING_COMMANDS.contains(commandName)) {
             throw new OperatorException("the command line shows only one reply: use the page Monitor or redis-cli");
         }
-        if (isReadOnly && !isHarmless() && (!flags.contains("readonly") || SCRIPT_COMMANDS.contains(name))) {
+        if (isReadOnly
+                && !isHarmless()
+                && (!flagsAndAclCategories.contains("readonly") || SCRIPT_COMMANDS.contains(commandName))) {
             throw new OperatorException("the console was started with --read-only");
         }
     }
@@ -67,18 +69,18 @@ record CommandRules(String name, List<String> flags) {
         if (isHarmless()) {
             return null;
         }
-        if (SCRIPT_COMMANDS.contains(name)) {
+        if (SCRIPT_COMMANDS.contains(commandName)) {
             return "A script can run any command that you may run, and can keep other clients waiting.";
         }
-        if (!flags.contains("@dangerous") && !CODE_DELETING_COMMANDS.contains(name)) {
+        if (!flagsAndAclCategories.contains("@dangerous") && !CODE_DELETING_COMMANDS.contains(commandName)) {
             return null;
         }
-        return flags.contains("readonly")
+        return flagsAndAclCategories.contains("readonly")
                 ? "This command can take long if there is much data."
                 : "This command can delete data, change the cluster or disturb its clients.";
     }
 
     private boolean isHarmless() {
-        return HARMLESS_COMMANDS.contains(name) || name.endsWith("|help");
+        return HARMLESS_COMMANDS.contains(commandName) || commandName.endsWith("|help");
     }
 }

@@ -38,7 +38,7 @@ final class CommandSampler {
 
     private final Session session;
     private final BlockingQueue<JsonNode> unsentCommands = new ArrayBlockingQueue<>(2 * COMMANDS_PER_SECOND_MAX);
-    private final Set<HostAndPort> silentNodes = ConcurrentHashMap.newKeySet();
+    private final Set<HostAndPort> unresponsiveNodes = ConcurrentHashMap.newKeySet();
     private volatile boolean hasSkippedCommands;
 
     CommandSampler(Session session) {
@@ -47,20 +47,20 @@ final class CommandSampler {
 
     /// Sends an event every second, and one with `done` at the end.
     ///
-    /// @param node the address of a node; empty for all masters
-    void streamSamples(String node, Duration time, ConsoleApi.Events events) throws IOException {
-        var view = session.monitor.view();
-        var nodes = node.isEmpty()
-                ? Nodes.masterIds(view)
-                : List.of(view.findNode(node).getId());
-        long endNs = System.nanoTime() + time.toNanos();
+    /// @param nodeNameOrEmpty the address of a node; empty for all masters
+    void streamSamples(String nodeNameOrEmpty, Duration samplingDuration, ConsoleApi.Events events) throws IOException {
+        var view = session.clusterMonitor.latestView();
+        var nodeIds = nodeNameOrEmpty.isEmpty()
+                ? Nodes.slotOwningMasterIds(view)
+                : List.of(view.findNode(nodeNameOrEmpty).getId());
+        long deadlineNs = System.nanoTime() + samplingDuration.toNanos();
         try (var tasks = new Tasks<Boolean>()) {
-            for (var id : nodes) {
+            for (var id : nodeIds) {
                 if (view.status(id) == null) {
-                    silentNodes.add(view.address(id));
+                    unresponsiveNodes.add(view.address(id));
                 } else {
-                    tasks.submit(() ->
-                            watchNode(view.address(id), Math.max(1, COMMANDS_PER_SECOND_MAX / nodes.size()), endNs));
+                    tasks.submit(() -> watchNode(
+                            view.address(id), Math.max(1, COMMANDS_PER_SECOND_MAX / nodeIds.size()), deadlineNs));
                 }
             }
             tasks.awaitAll(() -> sendQueuedCommands(events));
@@ -69,44 +69,45 @@ final class CommandSampler {
     }
 
     private void sendQueuedCommands(ConsoleApi.Events events) {
-        session.markUsed();
+        session.requireActiveAndMarkUsed();
         var event = Json.newObject().put("sampled", hasSkippedCommands);
         var commands = event.putArray("commands");
         for (int left = unsentCommands.size(); left > 0; left--) {
             commands.add(unsentCommands.remove());
         }
-        new SilentNodes(List.copyOf(silentNodes)).addTo(event);
+        new SilentNodes(List.copyOf(unresponsiveNodes)).addToJson(event);
         events.sendOrCancel(event);
     }
 
-    private boolean watchNode(HostAndPort node, int perSecond, long endNs) throws InterruptedException {
+    private boolean watchNode(HostAndPort node, int commandsPerSecondMax, long deadlineNs) throws InterruptedException {
         try {
-            while (System.nanoTime() - endNs < 0) {
-                Thread.sleep(readSample(node, perSecond, endNs));
+            while (System.nanoTime() - deadlineNs < 0) {
+                Thread.sleep(sampleUntilRateLimit(node, commandsPerSecondMax, deadlineNs));
             }
             return true;
         } catch (IOException | NoAnswerException e) {
-            silentNodes.add(node);
+            unresponsiveNodes.add(node);
             return false;
         }
     }
 
     /// Reads commands until there are enough for one second. Returns the rest of that second.
-    private Duration readSample(HostAndPort node, int perSecond, long endNs) throws IOException {
-        try (var resp = new ServerConnection(node, session.credentials)) {
-            var client = resp.sendForStreaming(List.of("MONITOR"));
+    private Duration sampleUntilRateLimit(HostAndPort node, int commandsPerSecondMax, long deadlineNs)
+            throws IOException {
+        try (var connection = new ServerConnection(node, session.credentials)) {
+            var client = connection.sendForStreaming(List.of("MONITOR"));
             client.setTimeoutMs(READ_TIMEOUT_MS);
-            var replies = client.replyReader();
-            long beganNs = System.nanoTime();
-            int count = 0;
-            while (System.nanoTime() - endNs < 0 && !Thread.currentThread().isInterrupted()) {
-                if (System.nanoTime() - beganNs > ONE_SECOND.toNanos()) {
-                    beganNs = System.nanoTime();
-                    count = 0;
+            var replyReader = client.replyReader();
+            long windowStartNs = System.nanoTime();
+            int commandsInWindow = 0;
+            while (System.nanoTime() - deadlineNs < 0 && !Thread.currentThread().isInterrupted()) {
+                if (System.nanoTime() - windowStartNs > ONE_SECOND.toNanos()) {
+                    windowStartNs = System.nanoTime();
+                    commandsInWindow = 0;
                 }
-                if (readCommand(node, replies) && ++count == perSecond) {
+                if (tryReadAndQueueCommand(node, replyReader) && ++commandsInWindow == commandsPerSecondMax) {
                     hasSkippedCommands = true;
-                    return ONE_SECOND.minusNanos(Math.min(ONE_SECOND.toNanos(), System.nanoTime() - beganNs));
+                    return ONE_SECOND.minusNanos(Math.min(ONE_SECOND.toNanos(), System.nanoTime() - windowStartNs));
                 }
             }
             return Duration.ZERO;
@@ -114,21 +115,21 @@ final class CommandSampler {
     }
 
     /// Returns whether a command has arrived.
-    private boolean readCommand(HostAndPort node, ReplyReader replies) throws IOException {
+    private boolean tryReadAndQueueCommand(HostAndPort node, ReplyReader replyReader) throws IOException {
         try {
-            if (!(replies.readReplyTruncatedTo(LINE_BYTES_MAX) instanceof ReplyReader.Status status)) {
+            if (!(replyReader.readReplyTruncatedTo(LINE_BYTES_MAX) instanceof ReplyReader.Status status)) {
                 throw new IOException("MONITOR has sent something other than a command");
             }
             if (status.isError()) {
                 throw new OperatorException(ReplyText.displayText(status));
             }
-            var line = MONITOR_LINE.matcher(ReplyText.displayText(status));
-            return line.matches()
+            var lineMatcher = MONITOR_LINE.matcher(ReplyText.displayText(status));
+            return lineMatcher.matches()
                     && unsentCommands.offer(Json.newObject()
-                            .put("time", Double.parseDouble(line.group(1)))
+                            .put("time", Double.parseDouble(lineMatcher.group(1)))
                             .put("node", node.displayText())
-                            .put("client", line.group(2))
-                            .put("command", line.group(3) + (replies.isTruncated() ? "…" : "")));
+                            .put("client", lineMatcher.group(2))
+                            .put("command", lineMatcher.group(3) + (replyReader.isTruncated() ? "…" : "")));
         } catch (SocketTimeoutException idle) {
             return false;
         }

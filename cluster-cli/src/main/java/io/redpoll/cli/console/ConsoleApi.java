@@ -23,11 +23,11 @@ import tools.jackson.databind.JsonNode;
 
 /// Handles the requests of the console's web pages: reads, event streams and changes.
 final class ConsoleApi {
-    private static final Set<String> STREAM_NAMES =
+    private static final Set<String> EVENT_STREAM_ENDPOINTS =
             Set.of("overview", "activity", "large-keys", "expiring-keys", "monitor", "operation");
     private static final int KEYS_SHOWN_MAX = 20;
     private static final int COMMANDS_SHOWN_MAX = 100;
-    private static final int WATCH_SECONDS_MAX = 60;
+    private static final int SAMPLING_SECONDS_MAX = 60;
 
     /// How many searches for keys and monitors may run at once, for all users, because each puts load on the nodes.
     private static final int CONCURRENT_SEARCHES_MAX = 4;
@@ -35,7 +35,7 @@ final class ConsoleApi {
     private final Semaphore searchPermits = new Semaphore(CONCURRENT_SEARCHES_MAX);
     private final Sessions sessions;
     private final Operations operations;
-    private final CommandDocs docs;
+    private final CommandDocs commandDocs;
     private final boolean isReadOnly;
 
     /// Sends server-sent events (SSE) to the browser.
@@ -54,10 +54,10 @@ final class ConsoleApi {
         }
     }
 
-    ConsoleApi(ClusterAccess cluster, OperationLimits limits, boolean isReadOnly) {
-        sessions = new Sessions(cluster);
-        operations = new Operations(cluster, limits);
-        docs = new CommandDocs(cluster.commandLineCredentials());
+    ConsoleApi(ClusterAccess clusterAccess, OperationLimits limits, boolean isReadOnly) {
+        sessions = new Sessions(clusterAccess);
+        operations = new Operations(clusterAccess, limits);
+        commandDocs = new CommandDocs(clusterAccess.commandLineCredentials());
         this.isReadOnly = isReadOnly;
     }
 
@@ -65,76 +65,78 @@ final class ConsoleApi {
         return sessions;
     }
 
-    JsonNode handleRead(Session session, String name, Map<String, String> query) {
-        return switch (name) {
+    JsonNode handleGet(Session session, String endpoint, Map<String, String> query) {
+        return switch (endpoint) {
             case "session" ->
                 newObject()
                         .put("user", session.user)
                         .put("token", session.csrfToken)
                         .put("readOnly", isReadOnly);
-            case "hot-keys" -> hotKeys(session, watchDuration(query));
+            case "hot-keys" -> hotKeys(session, parseSamplingDuration(query));
             case "slow-commands" -> loggedCommands(session, Reason.SLOW);
             case "large-commands" -> loggedCommands(session, Reason.LARGE_REQUEST, Reason.LARGE_REPLY);
             case "clients" -> new ClientList(session).sampleClients();
             case "subscriptions" -> NodeReports.subscriptions(session);
             case "acl-log" -> NodeReports.aclLog(session);
             case "slots" -> NodeReports.topSlots(session, query.getOrDefault("by", "key-count"));
-            case "command-docs" -> docs.allCommandsJson(session);
+            case "command-docs" -> commandDocs.allCommandsJson(session);
             case "keys" -> new KeyBrowser(session).findKeys(query.getOrDefault("pattern", ""), query.get("cursor"));
             case "element" ->
                 new KeyBrowser(session).readElement(query.getOrDefault("id", ""), query.getOrDefault("name", ""));
             case "key" ->
                 new KeyBrowser(session).readValuePage(query.getOrDefault("id", ""), query.getOrDefault("from", ""));
-            default -> throw new OperatorException("there is no page " + name);
+            default -> throw new OperatorException("there is no page " + endpoint);
         };
     }
 
     /// How long commands are to be watched.
-    private static Duration watchDuration(Map<String, String> query) {
+    private static Duration parseSamplingDuration(Map<String, String> query) {
         int seconds = Integer.parseInt(query.getOrDefault("seconds", "5"));
-        if (seconds < 1 || seconds > WATCH_SECONDS_MAX) {
-            throw new OperatorException("commands can be watched for 1 to " + WATCH_SECONDS_MAX + " seconds");
+        if (seconds < 1 || seconds > SAMPLING_SECONDS_MAX) {
+            throw new OperatorException("commands can be watched for 1 to " + SAMPLING_SECONDS_MAX + " seconds");
         }
         return Duration.ofSeconds(seconds);
     }
 
-    private static JsonNode hotKeys(Session session, Duration time) {
-        return KeysCommand.toJson(HotKeys.search(session.monitor.view(), session.credentials, KEYS_SHOWN_MAX, time));
+    private static JsonNode hotKeys(Session session, Duration samplingDuration) {
+        return KeysCommand.toJson(HotKeys.search(
+                session.clusterMonitor.latestView(), session.credentials, KEYS_SHOWN_MAX, samplingDuration));
     }
 
     private static JsonNode loggedCommands(Session session, Reason... reasons) {
-        return CommandLog.readFromAllNodes(session.monitor.view(), session.credentials, COMMANDS_SHOWN_MAX, reasons)
+        return CommandLog.readFromAllNodes(
+                        session.clusterMonitor.latestView(), session.credentials, COMMANDS_SHOWN_MAX, reasons)
                 .toJson();
     }
 
-    boolean isStream(String name) {
-        return STREAM_NAMES.contains(name);
+    boolean isEventStream(String endpoint) {
+        return EVENT_STREAM_ENDPOINTS.contains(endpoint);
     }
 
-    void handleStream(Session session, String name, Map<String, String> query, Events events)
+    void handleStream(Session session, String endpoint, Map<String, String> query, Events events)
             throws IOException, InterruptedException {
-        switch (name) {
+        switch (endpoint) {
             case "overview" -> streamOverview(session, events);
             case "activity" ->
                 streamActivity(session, query.getOrDefault("of", ""), "day".equals(query.get("range")), events);
             case "operation" -> operations.streamProgress(session, events);
-            default -> runSearch(session, name, query, events);
+            default -> runSearch(session, endpoint, query, events);
         }
     }
 
-    private void runSearch(Session session, String name, Map<String, String> query, Events events)
+    private void runSearch(Session session, String endpoint, Map<String, String> query, Events events)
             throws IOException, InterruptedException {
         if (!searchPermits.tryAcquire()) {
             throw new OperatorException(
                     CONCURRENT_SEARCHES_MAX + " searches and monitors are running already: try again later");
         }
         try {
-            switch (name) {
+            switch (endpoint) {
                 case "large-keys" -> streamKeyScan(session, Order.LARGEST, events);
                 case "expiring-keys" -> streamKeyScan(session, Order.FIRST_TO_EXPIRE, events);
                 default ->
                     new CommandSampler(session)
-                            .streamSamples(query.getOrDefault("node", ""), watchDuration(query), events);
+                            .streamSamples(query.getOrDefault("node", ""), parseSamplingDuration(query), events);
             }
         } finally {
             searchPermits.release();
@@ -142,11 +144,11 @@ final class ConsoleApi {
     }
 
     private static void streamOverview(Session session, Events events) throws IOException, InterruptedException {
-        long seen = 0;
+        long lastSeenSequenceNumber = 0;
         while (true) {
-            var state = session.monitor.awaitNextState(seen);
-            seen = state.sequenceNumber();
-            session.markUsed();
+            var state = session.clusterMonitor.awaitNextState(lastSeenSequenceNumber);
+            lastSeenSequenceNumber = state.sequenceNumber();
+            session.requireActiveAndMarkUsed();
             events.send(state.json());
         }
     }
@@ -154,18 +156,19 @@ final class ConsoleApi {
     /// Sends all samples so far, then each new one, with the commands that take most time.
     ///
     /// @param shardOrNode the name of a shard or the address of a node; empty for the whole cluster
-    private static void streamActivity(Session session, String shardOrNode, boolean isDay, Events events)
+    private static void streamActivity(Session session, String shardOrNode, boolean usesDayHistory, Events events)
             throws IOException, InterruptedException {
-        var history = isDay ? session.monitor.dayHistory() : session.monitor.recentHistory();
-        long seen = 0;
-        long state = 0;
+        var history = usesDayHistory ? session.clusterMonitor.dayHistory() : session.clusterMonitor.recentHistory();
+        long seenSampleCount = 0;
+        long stateSequenceNumber = 0;
         while (true) {
-            state = session.monitor.awaitNextState(state).sequenceNumber();
-            session.markUsed();
-            var nodes = selectNodeIds(session.monitor.view(), shardOrNode);
-            var event = history.samplesSince(seen, nodes);
-            event.set("commands", session.monitor.slowestCommands(nodes));
-            seen = event.remove("count").asLong();
+            stateSequenceNumber =
+                    session.clusterMonitor.awaitNextState(stateSequenceNumber).sequenceNumber();
+            session.requireActiveAndMarkUsed();
+            var nodeIds = selectNodeIds(session.clusterMonitor.latestView(), shardOrNode);
+            var event = history.samplesSince(seenSampleCount, nodeIds);
+            event.set("commands", session.clusterMonitor.slowestCommands(nodeIds));
+            seenSampleCount = event.remove("count").asLong();
             events.send(event);
         }
     }
@@ -182,37 +185,37 @@ final class ConsoleApi {
     }
 
     private static void streamKeyScan(Session session, Order order, Events events) throws IOException {
-        var found =
-                KeyScan.search(session.monitor.view(), session.credentials, order, KEYS_SHOWN_MAX, (scanned, keys) -> {
-                    session.markUsed();
+        var scanResult = KeyScan.search(
+                session.clusterMonitor.latestView(), session.credentials, order, KEYS_SHOWN_MAX, (scanned, keys) -> {
+                    session.requireActiveAndMarkUsed();
                     var event = newObject().put("scanned", scanned);
                     event.set("keys", KeysCommand.toJson(keys));
                     events.sendOrCancel(event);
                 });
-        events.send(KeysCommand.toJson(found).put("done", true));
+        events.send(KeysCommand.toJson(scanResult).put("done", true));
     }
 
-    JsonNode handleChange(Session session, String name, JsonNode body) {
-        if (name.equals("command")) {
-            return new CommandLine(session, docs, isReadOnly).run(body); // refuses only what changes something
+    JsonNode handlePost(Session session, String endpoint, JsonNode body) {
+        if (endpoint.equals("command")) {
+            return new CommandLine(session, commandDocs, isReadOnly).run(body); // refuses only what changes something
         }
         if (isReadOnly) {
             throw new OperatorException("the console was started with --read-only");
         }
-        return switch (name) {
+        return switch (endpoint) {
             case "failover" -> failover(session, body.path("node").asString(""));
             case "change-key" -> new KeyEditor(session).applyChange(body);
             case "plan" -> operations.planOperation(session, body);
             case "operate" -> operations.startOperation(session, body);
-            default -> throw new OperatorException("unknown change: " + name);
+            default -> throw new OperatorException("unknown change: " + endpoint);
         };
     }
 
     /// Makes a replica the master of its shard. The node checks whether the user may do that.
-    private static JsonNode failover(Session session, String replica) {
-        var node = session.monitor.view().findNode(replica); // no other process receives the password
-        try (var resp = new ServerConnection(HostAndPort.of(node), session.credentials)) {
-            return newObject().put("reply", Replies.requireNoError(resp.call(List.of("CLUSTER", "FAILOVER"))));
+    private static JsonNode failover(Session session, String replicaName) {
+        var node = session.clusterMonitor.latestView().findNode(replicaName); // no other process receives the password
+        try (var connection = new ServerConnection(HostAndPort.of(node), session.credentials)) {
+            return newObject().put("reply", Replies.requireNoError(connection.call(List.of("CLUSTER", "FAILOVER"))));
         }
     }
 }

@@ -29,7 +29,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Option(names = "--port", paramLabel = "PORT", description = "Port of the console (default: 7070).")
     private int port = 7070;
@@ -45,7 +45,7 @@ public final class ConsoleCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "NAME",
             description = "Host names by which browsers may call it, besides localhost and addresses.")
-    private List<String> allowedHosts = List.of();
+    private List<String> allowedHostHeaders = List.of();
 
     @Option(names = "--read-only", description = "Refuse everything that changes data or the cluster.")
     private boolean isReadOnly;
@@ -54,7 +54,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     private boolean skipsOpeningBrowser;
 
     @Mixin
-    private OperationLimits limits = new OperationLimits();
+    private OperationLimits operationLimits = new OperationLimits();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -65,14 +65,14 @@ public final class ConsoleCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var cluster = new ClusterAccess(options, seed.address());
+        var clusterAccess = new ClusterAccess(options, seedNode.address());
         try {
-            cluster.discoverNodes();
+            clusterAccess.discoverNodes();
         } catch (OperatorException e) {
             terminal.printLine("The cluster does not answer without a login: " + e.getMessage());
         }
-        try (var server =
-                new ConsoleServer(bindAddress, port, allowedHosts, new ConsoleApi(cluster, limits, isReadOnly))) {
+        try (var server = new ConsoleServer(
+                bindAddress, port, allowedHostHeaders, new ConsoleApi(clusterAccess, operationLimits, isReadOnly))) {
             terminal.printLine("The console is at " + server.url() + " (Ctrl-C ends it)");
             if (!skipsOpeningBrowser && terminal.isInteractive()) {
                 openBrowser(server.url());

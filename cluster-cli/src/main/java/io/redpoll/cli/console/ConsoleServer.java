@@ -22,10 +22,11 @@ import tools.jackson.databind.node.ObjectNode;
 /// The HTTP server of the console: files, login, and the requests of the pages, which [ConsoleApi] answers.
 final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     private static final int REQUEST_BYTES_MAX = 1 << 20;
-    private static final int LOGIN_BYTES_MAX = 4 << 10;
+    private static final int LOGIN_REQUEST_BYTES_MAX = 4 << 10;
 
     /// The request line may contain the name of a key.
-    private static final HttpListener.Limits LIMITS = new HttpListener.Limits(256, 32 << 10, Duration.ofSeconds(20));
+    private static final HttpListener.Limits HTTP_LIMITS =
+            new HttpListener.Limits(256, 32 << 10, Duration.ofSeconds(20));
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -45,24 +46,26 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
             "same-origin");
 
     private final String bindAddress;
-    private final List<String> allowedHosts;
+    private final List<String> allowedHostHeaders;
     private final ConsoleApi consoleApi;
     private final HttpListener httpListener;
-    private final StaticFiles files = new StaticFiles();
+    private final StaticFiles staticFiles = new StaticFiles();
 
     /// Starts to listen.
     ///
-    /// @param allowedHosts host names that are accepted in the `Host` header, besides localhost and IP addresses
-    ConsoleServer(String bindAddress, int port, List<String> allowedHosts, ConsoleApi consoleApi) throws IOException {
-        if (files.gzippedContent("/") == null) {
+    /// @param allowedHostHeaders host names that are accepted in the `Host` header, besides localhost and IP
+    ///     addresses
+    ConsoleServer(String bindAddress, int port, List<String> allowedHostHeaders, ConsoleApi consoleApi)
+            throws IOException {
+        if (staticFiles.gzippedContent("/") == null) {
             throw new OperatorException(
                     "the console was built without its pages: install Node.js 26 or later and npm, then run"
                             + " ./mvnw -DskipTests package");
         }
         this.bindAddress = bindAddress;
-        this.allowedHosts = allowedHosts;
+        this.allowedHostHeaders = allowedHostHeaders;
         this.consoleApi = consoleApi;
-        httpListener = new HttpListener(HttpListener.bindAddress(bindAddress, port), null, LIMITS, this);
+        httpListener = new HttpListener(HttpListener.bindAddress(bindAddress, port), null, HTTP_LIMITS, this);
     }
 
     String url() {
@@ -72,12 +75,14 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     }
 
     @Override
-    public int bodyBytesMax(HttpExchange exchange) {
-        return consoleApi.sessions().find(sessionIdFromCookie(exchange)) == null ? LOGIN_BYTES_MAX : REQUEST_BYTES_MAX;
+    public int requestBodyBytesMax(HttpExchange exchange) {
+        return consoleApi.sessions().findAndMarkUsed(sessionIdFromCookie(exchange)) == null
+                ? LOGIN_REQUEST_BYTES_MAX
+                : REQUEST_BYTES_MAX;
     }
 
     @Override
-    public void answer(HttpExchange exchange) throws IOException {
+    public void handleRequest(HttpExchange exchange) throws IOException {
         SECURITY_HEADERS.forEach(exchange::setHeader);
         var path = exchange.path();
         if (!hasAllowedHostHeader(exchange)) {
@@ -98,12 +103,12 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         return host.equals("localhost")
                 || host.equals(bindAddress.toLowerCase(Locale.ROOT))
                 || host.matches("[0-9.]+|\\[[0-9a-f:.]+]")
-                || allowedHosts.stream().anyMatch(host::equalsIgnoreCase);
+                || allowedHostHeaders.stream().anyMatch(host::equalsIgnoreCase);
     }
 
     private void serveFile(HttpExchange exchange, String path) throws IOException {
-        var type = files.mimeType(path);
-        var content = type == null ? null : files.gzippedContent(path);
+        var type = staticFiles.mimeType(path);
+        var content = type == null ? null : staticFiles.gzippedContent(path);
         if (type == null || content == null) {
             sendJson(exchange, 404, errorJson("not found"));
             return;
@@ -114,30 +119,33 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         exchange.sendResponse(200, content);
     }
 
-    private void serveApi(HttpExchange exchange, String name) throws IOException {
+    private void serveApi(HttpExchange exchange, String endpoint) throws IOException {
         boolean isPost = exchange.method().equals("POST");
-        var id = sessionIdFromCookie(exchange);
-        var session = consoleApi.sessions().find(id);
+        var sessionId = sessionIdFromCookie(exchange);
+        var session = consoleApi.sessions().findAndMarkUsed(sessionId);
         try {
             if (!isSameOrigin(exchange)) {
                 sendJson(exchange, 403, errorJson("a page of another site sent this request"));
-            } else if (name.equals("login") && isPost) {
-                logIn(exchange, id);
-            } else if (session == null && name.equals("session")) {
+            } else if (endpoint.equals("login") && isPost) {
+                logIn(exchange, sessionId);
+            } else if (session == null && endpoint.equals("session")) {
                 sendJson(exchange, 200, Json.newObject());
             } else if (session == null) {
                 sendJson(exchange, 401, errorJson("not logged in"));
-            } else if (isPost && !hasCsrfToken(exchange, session)) {
+            } else if (isPost && !hasValidCsrfToken(exchange, session)) {
                 sendJson(exchange, 403, errorJson("the token is missing: load the page again"));
-            } else if (name.equals("logout") && isPost) {
-                consoleApi.sessions().logOut(id);
+            } else if (endpoint.equals("logout") && isPost) {
+                consoleApi.sessions().logOut(sessionId);
                 sendJson(exchange, 200, Json.newObject());
             } else if (isPost) {
-                sendJson(exchange, 200, consoleApi.handleChange(session, name, parseBody(exchange, REQUEST_BYTES_MAX)));
-            } else if (consoleApi.isStream(name)) {
-                serveEventStream(exchange, session, name);
+                sendJson(
+                        exchange,
+                        200,
+                        consoleApi.handlePost(session, endpoint, parseBody(exchange, REQUEST_BYTES_MAX)));
+            } else if (consoleApi.isEventStream(endpoint)) {
+                serveEventStream(exchange, session, endpoint);
             } else {
-                sendJson(exchange, 200, consoleApi.handleRead(session, name, parseQuery(exchange)));
+                sendJson(exchange, 200, consoleApi.handleGet(session, endpoint, parseQuery(exchange)));
             }
         } catch (OperatorException | JacksonException e) {
             sendJson(exchange, 422, errorJson(String.valueOf(e.getMessage())));
@@ -152,17 +160,18 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
 
     /// A login ends the session that the browser had before.
     private void logIn(HttpExchange exchange, String formerSessionId) throws IOException, InterruptedException {
-        var body = parseBody(exchange, LOGIN_BYTES_MAX);
-        var id = consoleApi
+        var body = parseBody(exchange, LOGIN_REQUEST_BYTES_MAX);
+        var sessionId = consoleApi
                 .sessions()
                 .logIn(
                         body.path("user").asString("default"),
                         body.path("password").asString(""));
         consoleApi.sessions().logOut(formerSessionId);
         var origin = exchange.header("Origin");
-        var secure = origin != null && origin.startsWith("https:") ? "; Secure" : "";
+        var secureAttribute = origin != null && origin.startsWith("https:") ? "; Secure" : "";
         exchange.setHeader(
-                "Set-Cookie", cookieName(exchange) + "=" + id + "; Path=/; HttpOnly; SameSite=Strict" + secure);
+                "Set-Cookie",
+                cookieName(exchange) + "=" + sessionId + "; Path=/; HttpOnly; SameSite=Strict" + secureAttribute);
         sendJson(exchange, 200, Json.newObject());
     }
 
@@ -172,11 +181,11 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     }
 
     private static String sessionIdFromCookie(HttpExchange exchange) {
-        var cookie = cookieName(exchange);
+        var cookieName = cookieName(exchange);
         for (var header : exchange.headers("Cookie")) {
             for (var pair : header.split("; *", -1)) {
-                if (pair.startsWith(cookie + "=")) {
-                    return pair.substring(cookie.length() + 1);
+                if (pair.startsWith(cookieName + "=")) {
+                    return pair.substring(cookieName.length() + 1);
                 }
             }
         }
@@ -186,15 +195,15 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     /// Whether the request comes from a page of this console. The cookie does not prove that, because browsers send
     /// cookies to all ports of a host.
     private static boolean isSameOrigin(HttpExchange exchange) {
-        var site = exchange.header("Sec-Fetch-Site");
-        if (site != null && !site.equals("same-origin") && !site.equals("none")) {
+        var fetchSiteHeader = exchange.header("Sec-Fetch-Site");
+        if (fetchSiteHeader != null && !fetchSiteHeader.equals("same-origin") && !fetchSiteHeader.equals("none")) {
             return false;
         }
         var origin = exchange.header("Origin");
         return origin == null || origin.replaceFirst("^https?://", "").equals(exchange.header("Host"));
     }
 
-    private static boolean hasCsrfToken(HttpExchange exchange, Session session) {
+    private static boolean hasValidCsrfToken(HttpExchange exchange, Session session) {
         var token = exchange.header("X-Token");
         return token != null
                 && MessageDigest.isEqual(
@@ -212,9 +221,9 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     private static Map<String, String> parseQuery(HttpExchange exchange) {
         var query = new HashMap<String, String>();
         for (var pair : exchange.rawQuery().split("&", -1)) {
-            int equals = pair.indexOf('=');
-            if (equals > 0) {
-                query.put(pair.substring(0, equals), urlDecode(pair.substring(equals + 1)));
+            int equalsSignIndex = pair.indexOf('=');
+            if (equalsSignIndex > 0) {
+                query.put(pair.substring(0, equalsSignIndex), urlDecode(pair.substring(equalsSignIndex + 1)));
             }
         }
         return query;
@@ -225,13 +234,13 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     }
 
     /// Sends events until the browser closes the connection (server-sent events).
-    private void serveEventStream(HttpExchange exchange, Session session, String name) throws IOException {
+    private void serveEventStream(HttpExchange exchange, Session session, String endpoint) throws IOException {
         exchange.setHeader("Content-Type", "text/event-stream; charset=utf-8");
         exchange.setHeader("X-Accel-Buffering", "no"); // nginx would collect events
         exchange.beginStreamedResponse();
         try {
             consoleApi.handleStream(
-                    session, name, parseQuery(exchange), event -> sendEvent(exchange, "message", event));
+                    session, endpoint, parseQuery(exchange), event -> sendEvent(exchange, "message", event));
         } catch (OperatorException e) {
             sendEvent(exchange, "failure", errorJson(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
@@ -239,13 +248,13 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         }
     }
 
-    private static void sendEvent(HttpExchange exchange, String event, JsonNode data) throws IOException {
-        exchange.writeToStream(("event: " + event + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
+    private static void sendEvent(HttpExchange exchange, String eventType, JsonNode data) throws IOException {
+        exchange.writeToStream(("event: " + eventType + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    private static void sendJson(HttpExchange exchange, int code, JsonNode json) {
+    private static void sendJson(HttpExchange exchange, int httpStatus, JsonNode json) {
         exchange.setHeader("Content-Type", "application/json; charset=utf-8");
-        exchange.sendResponse(code, json.toString().getBytes(StandardCharsets.UTF_8));
+        exchange.sendResponse(httpStatus, json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     private static ObjectNode errorJson(@Nullable String text) {

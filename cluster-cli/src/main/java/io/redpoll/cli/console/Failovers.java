@@ -17,41 +17,47 @@ final class Failovers {
     private static final int RECENT_FAILOVERS_MAX = 20;
 
     private record Failover(
-            long atMs, String shard, String oldMaster, String newMaster, long withoutMasterMs, Loss lostWrites) {}
+            long detectedAtMs,
+            String shardName,
+            String oldMaster,
+            String newMaster,
+            long downtimeMs,
+            Loss lostWrites) {}
 
     /// The writes that a former master undoes when it follows its successor.
     private static final class Loss {
         final String formerMasterId;
         /// The bytes that the node had already undone before this failover, since its start.
-        final long undoneBytesBefore;
+        final long rolledBackBytesBeforeFailover;
 
         /// The bytes undone because of this failover; null until the node follows its successor.
         @Nullable
-        Long undoneBytes;
+        Long rolledBackBytes;
 
-        boolean isFinal;
+        boolean isMeasurementFinal;
 
-        Loss(String formerMasterId, long undoneBytesBefore) {
+        Loss(String formerMasterId, long rolledBackBytesBeforeFailover) {
             this.formerMasterId = formerMasterId;
-            this.undoneBytesBefore = undoneBytesBefore;
+            this.rolledBackBytesBeforeFailover = rolledBackBytesBeforeFailover;
         }
 
-        void updateUndoneBytes(ClusterView view) {
+        void updateRolledBackBytes(ClusterView view) {
             var status = view.status(formerMasterId);
-            isFinal |= status != null && status.getRole() == Role.MASTER;
-            if (!isFinal && status != null && status.getLinkUp()) {
-                long now = status.getUndoneBytes();
-                undoneBytes = now < undoneBytesBefore
-                        ? now
-                        : now - undoneBytesBefore; // less than before if the node was restarted
+            isMeasurementFinal |= status != null && status.getRole() == Role.MASTER;
+            if (!isMeasurementFinal && status != null && status.getLinkUp()) {
+                long totalRolledBackBytes = status.getUndoneBytes();
+                rolledBackBytes = totalRolledBackBytes < rolledBackBytesBeforeFailover
+                        ? totalRolledBackBytes
+                        : totalRolledBackBytes
+                                - rolledBackBytesBeforeFailover; // less than before if the node was restarted
             }
         }
     }
 
     private final Deque<Failover> recentFailovers = new ArrayDeque<>();
-    private final Map<String, String> masterByShard = new HashMap<>();
-    private final Map<String, Long> undoneBytesByMaster = new HashMap<>();
-    private final Map<String, Long> withoutMasterSinceNs = new HashMap<>();
+    private final Map<String, String> masterIdByShardId = new HashMap<>();
+    private final Map<String, Long> rolledBackBytesByMasterId = new HashMap<>();
+    private final Map<String, Long> masterLostAtNsByShardId = new HashMap<>();
 
     /// When the shards were last observed; null at first.
     private @Nullable Long lastObservedNs;
@@ -61,44 +67,45 @@ final class Failovers {
     /// @param nowMs the current time in milliseconds since 1970
     /// @param nowNs the current time by the monotonic clock
     void detectFailovers(ClusterView view, long nowMs, long nowNs) {
-        long beforeNs = lastObservedNs == null ? nowNs : lastObservedNs;
+        long previousPollNs = lastObservedNs == null ? nowNs : lastObservedNs;
         lastObservedNs = nowNs;
         for (var shard : view.map().getShardsList()) {
-            var master = view.status(shard.getMaster());
-            if (master == null || master.getRole() != Role.MASTER) {
-                withoutMasterSinceNs.putIfAbsent(shard.getId(), beforeNs);
+            var masterStatus = view.status(shard.getMaster());
+            if (masterStatus == null || masterStatus.getRole() != Role.MASTER) {
+                masterLostAtNsByShardId.putIfAbsent(shard.getId(), previousPollNs);
                 continue;
             }
-            var since = withoutMasterSinceNs.remove(shard.getId());
-            var former = masterByShard.put(shard.getId(), shard.getMaster());
-            undoneBytesByMaster.put(shard.getMaster(), master.getUndoneBytes());
-            if (former != null && !former.equals(shard.getMaster())) {
+            var masterLostAtNs = masterLostAtNsByShardId.remove(shard.getId());
+            var formerMasterId = masterIdByShardId.put(shard.getId(), shard.getMaster());
+            rolledBackBytesByMasterId.put(shard.getMaster(), masterStatus.getUndoneBytes());
+            if (formerMasterId != null && !formerMasterId.equals(shard.getMaster())) {
                 recentFailovers.addFirst(new Failover(
                         nowMs,
                         shard.getName(),
-                        view.address(former).displayText(),
+                        view.address(formerMasterId).displayText(),
                         view.address(shard.getMaster()).displayText(),
-                        TimeUnit.NANOSECONDS.toMillis(nowNs - (since == null ? beforeNs : since)),
-                        new Loss(former, undoneBytesByMaster.getOrDefault(former, 0L))));
+                        TimeUnit.NANOSECONDS.toMillis(
+                                nowNs - (masterLostAtNs == null ? previousPollNs : masterLostAtNs)),
+                        new Loss(formerMasterId, rolledBackBytesByMasterId.getOrDefault(formerMasterId, 0L))));
                 if (recentFailovers.size() > RECENT_FAILOVERS_MAX) {
                     recentFailovers.removeLast();
                 }
             }
         }
-        recentFailovers.forEach(failover -> failover.lostWrites.updateUndoneBytes(view));
+        recentFailovers.forEach(failover -> failover.lostWrites.updateRolledBackBytes(view));
     }
 
     ArrayNode toJson() {
         var list = Json.newObject().putArray("failovers");
-        for (var each : recentFailovers) {
+        for (var failover : recentFailovers) {
             var entry = list.addObject()
-                    .put("at", each.atMs)
-                    .put("shard", each.shard)
-                    .put("from", each.oldMaster)
-                    .put("to", each.newMaster)
-                    .put("withoutMasterMs", each.withoutMasterMs);
-            if (each.lostWrites.undoneBytes != null) {
-                entry.put("undoneBytes", each.lostWrites.undoneBytes);
+                    .put("at", failover.detectedAtMs)
+                    .put("shard", failover.shardName)
+                    .put("from", failover.oldMaster)
+                    .put("to", failover.newMaster)
+                    .put("withoutMasterMs", failover.downtimeMs);
+            if (failover.lostWrites.rolledBackBytes != null) {
+                entry.put("undoneBytes", failover.lostWrites.rolledBackBytes);
             }
         }
         return list;

@@ -16,53 +16,56 @@ import tools.jackson.databind.node.ObjectNode;
 final class History {
     private static final Metric[] METRICS = Metric.values();
 
-    private final long[] timesMs;
+    private final long[] sampleTimesMs;
     private final Map<String, float[]> samplesByNode = new HashMap<>();
-    private long sampleCount;
+    private long totalSampleCount;
 
     History(int capacity) {
-        timesMs = new long[capacity];
+        sampleTimesMs = new long[capacity];
     }
 
     /// Keeps only the samples of these nodes.
-    synchronized void retainNodes(Collection<String> nodes) {
-        samplesByNode.keySet().retainAll(nodes);
+    synchronized void retainNodes(Collection<String> nodeIds) {
+        samplesByNode.keySet().retainAll(nodeIds);
     }
 
     synchronized void addSample(long timeMs, Map<String, ActivityStats> activities) {
-        int place = (int) (sampleCount % timesMs.length);
-        timesMs[place] = timeMs;
-        sampleCount++;
+        int ringIndex = (int) (totalSampleCount % sampleTimesMs.length);
+        sampleTimesMs[ringIndex] = timeMs;
+        totalSampleCount++;
         samplesByNode
                 .values()
-                .forEach(values -> Arrays.fill(values, place * METRICS.length, (place + 1) * METRICS.length, 0));
+                .forEach(
+                        values -> Arrays.fill(values, ringIndex * METRICS.length, (ringIndex + 1) * METRICS.length, 0));
         activities.forEach((node, activity) -> {
-            var values = samplesByNode.computeIfAbsent(node, id -> new float[timesMs.length * METRICS.length]);
+            var values = samplesByNode.computeIfAbsent(node, id -> new float[sampleTimesMs.length * METRICS.length]);
             for (int i = 0; i < METRICS.length; i++) {
-                values[place * METRICS.length + i] = (float) activity.value(METRICS[i]);
+                values[ringIndex * METRICS.length + i] = (float) activity.value(METRICS[i]);
             }
         });
     }
 
-    /// Returns the samples after the first `seenCount` ones, each combined across the given nodes. The JSON has an
-    /// array for each metric, an array of the times in seconds, and `count`, the number of samples so far. A value
-    /// is null if it is unknown for any of the nodes.
-    synchronized ObjectNode samplesSince(long seenCount, Collection<String> nodes) {
-        var json = Json.newObject().put("count", sampleCount);
-        long first = Math.max(seenCount, sampleCount - timesMs.length);
+    /// Returns the samples after the first `seenSampleCount` ones, each combined across the given nodes. The JSON
+    /// has an array for each metric, an array of the times in seconds, and `count`, the number of samples so far.
+    /// A value is null if it is unknown for any of the nodes.
+    synchronized ObjectNode samplesSince(long seenSampleCount, Collection<String> nodeIds) {
+        var json = Json.newObject().put("count", totalSampleCount);
+        long firstSampleNumber = Math.max(seenSampleCount, totalSampleCount - sampleTimesMs.length);
         var times = json.putArray("time");
-        for (long i = first; i < sampleCount; i++) {
-            times.add(timesMs[(int) (i % timesMs.length)] / 1000);
+        for (long i = firstSampleNumber; i < totalSampleCount; i++) {
+            times.add(sampleTimesMs[(int) (i % sampleTimesMs.length)] / 1000);
         }
-        var wanted =
-                nodes.stream().map(samplesByNode::get).filter(Objects::nonNull).toList();
+        var selectedNodeSamples = nodeIds.stream()
+                .map(samplesByNode::get)
+                .filter(Objects::nonNull)
+                .toList();
         for (int metric = 0; metric < METRICS.length; metric++) {
             var column = json.putArray(METRICS[metric].jsonName());
-            for (long i = first; i < sampleCount; i++) {
-                int place = (int) (i % timesMs.length) * METRICS.length + metric;
+            for (long i = firstSampleNumber; i < totalSampleCount; i++) {
+                int valueIndex = (int) (i % sampleTimesMs.length) * METRICS.length + metric;
                 double value = 0;
-                for (var values : wanted) {
-                    value = METRICS[metric].combine(value, values[place]);
+                for (var values : selectedNodeSamples) {
+                    value = METRICS[metric].combineAcrossNodes(value, values[valueIndex]);
                 }
                 if (Double.isNaN(value)) {
                     column.addNull();

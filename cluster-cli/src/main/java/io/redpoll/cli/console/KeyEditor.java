@@ -32,106 +32,117 @@ final class KeyEditor {
     }
 
     JsonNode applyChange(JsonNode body) {
-        var key = KeyName.decodeId(body.path("id").asString(""));
-        try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
+        var key = KeyName.decodeBase64UrlKey(body.path("id").asString(""));
+        try (var connection =
+                new ServerConnection(Nodes.masterOf(session.clusterMonitor.latestView(), key), session.credentials)) {
             switch (body.path("change").asString("")) {
-                case "text" -> replaceText(resp, key, body);
-                case "delete" -> Replies.callOrThrow(resp, "UNLINK", key);
-                case "add-element" -> addElement(resp, key, body);
-                case "replace-element" -> replaceElement(resp, key, body);
-                case "delete-element" -> deleteElement(resp, key, body);
+                case "text" -> replaceText(connection, key, body);
+                case "delete" -> Replies.callOrThrow(connection, "UNLINK", key);
+                case "add-element" -> addElement(connection, key, body);
+                case "replace-element" -> replaceElement(connection, key, body);
+                case "delete-element" -> deleteElement(connection, key, body);
                 default -> throw new OperatorException("unknown change");
             }
             return Json.newObject();
         }
     }
 
-    private static void replaceText(ServerConnection resp, byte[] key, JsonNode body) {
+    private static void replaceText(ServerConnection connection, byte[] key, JsonNode body) {
         if (!body.path("text").isString() || !body.path("old").isString()) {
             throw new OperatorException("the new or the old text is missing");
         }
-        var text = body.path("text").asString("").getBytes(UTF_8);
-        var old = body.path("old").asString("").getBytes(UTF_8);
-        requireSuccess(Replies.callOrThrow(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), VALUE_CHANGED_ERROR);
+        var newText = body.path("text").asString("").getBytes(UTF_8);
+        var oldText = body.path("old").asString("").getBytes(UTF_8);
+        requireSuccess(
+                Replies.callOrThrow(connection, "SET", key, newText, "IFEQ", oldText, "KEEPTTL"), VALUE_CHANGED_ERROR);
     }
 
-    private static void addElement(ServerConnection resp, byte[] key, JsonNode body) {
-        var first = newValue(body, 0);
+    private static void addElement(ServerConnection connection, byte[] key, JsonNode body) {
+        var firstColumnValue = newValue(body, 0);
         requireSuccess(
-                Replies.callOrThrow(resp, "EXISTS", key),
+                Replies.callOrThrow(connection, "EXISTS", key),
                 VALUE_CHANGED_ERROR); // a new key would not have the expiry of the old one
         switch (body.path("type").asString("")) {
             case "hash" ->
                 requireSuccess(
-                        Replies.callOrThrow(resp, "HSETNX", key, first, newValue(body, 1)), ELEMENT_EXISTS_ERROR);
-            case "list" -> requireSuccess(Replies.callOrThrow(resp, "RPUSHX", key, first), VALUE_CHANGED_ERROR);
-            case "set" -> requireSuccess(Replies.callOrThrow(resp, "SADD", key, first), ELEMENT_EXISTS_ERROR);
+                        Replies.callOrThrow(connection, "HSETNX", key, firstColumnValue, newValue(body, 1)),
+                        ELEMENT_EXISTS_ERROR);
+            case "list" ->
+                requireSuccess(Replies.callOrThrow(connection, "RPUSHX", key, firstColumnValue), VALUE_CHANGED_ERROR);
+            case "set" ->
+                requireSuccess(Replies.callOrThrow(connection, "SADD", key, firstColumnValue), ELEMENT_EXISTS_ERROR);
             case "zset" ->
                 requireSuccess(
-                        Replies.callOrThrow(resp, "ZADD", key, "NX", newValue(body, 1), first), ELEMENT_EXISTS_ERROR);
+                        Replies.callOrThrow(connection, "ZADD", key, "NX", newValue(body, 1), firstColumnValue),
+                        ELEMENT_EXISTS_ERROR);
             case "stream" ->
                 requireSuccess(
-                        Replies.callOrThrow(resp, "XADD", key, "NOMKSTREAM", "*", first, newValue(body, 1)),
+                        Replies.callOrThrow(
+                                connection, "XADD", key, "NOMKSTREAM", "*", firstColumnValue, newValue(body, 1)),
                         VALUE_CHANGED_ERROR);
             default -> throw new OperatorException("this type has no elements");
         }
     }
 
-    private static void replaceElement(ServerConnection resp, byte[] key, JsonNode body) {
-        var old = oldValue(body, 0);
+    private static void replaceElement(ServerConnection connection, byte[] key, JsonNode body) {
+        var oldElement = oldValue(body, 0);
         long index = body.path("index").asLong(0);
         switch (body.path("type").asString("")) {
             case "hash" ->
                 runIfUnchanged(
-                        resp,
+                        connection,
                         key,
-                        () -> replyEquals(oldValue(body, 1), Replies.callOrThrow(resp, "HGET", key, old)),
-                        List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, old, newValue(body, 1))));
+                        () -> replyEquals(oldValue(body, 1), Replies.callOrThrow(connection, "HGET", key, oldElement)),
+                        List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, oldElement, newValue(body, 1))));
             case "list" ->
                 runIfUnchanged(
-                        resp,
+                        connection,
                         key,
-                        () -> replyEquals(old, Replies.callOrThrow(resp, "LINDEX", key, index)),
+                        () -> replyEquals(oldElement, Replies.callOrThrow(connection, "LINDEX", key, index)),
                         List.of(List.of("LSET", key, index, newValue(body, 0))));
-            case "set" -> replaceMember(resp, key, old, newValue(body, 0));
+            case "set" -> replaceMember(connection, key, oldElement, newValue(body, 0));
             case "zset" ->
                 runIfUnchanged(
-                        resp,
+                        connection,
                         key,
-                        () -> replyEquals(oldValue(body, 1), Replies.callOrThrow(resp, "ZSCORE", key, old)),
-                        List.of(List.of("ZADD", key, newValue(body, 1), old)));
+                        () -> replyEquals(
+                                oldValue(body, 1), Replies.callOrThrow(connection, "ZSCORE", key, oldElement)),
+                        List.of(List.of("ZADD", key, newValue(body, 1), oldElement)));
             default -> throw new OperatorException("elements of this type cannot be changed");
         }
     }
 
-    private static void replaceMember(ServerConnection resp, byte[] key, byte[] old, byte[] member) {
-        if (isSuccess(Replies.callOrThrow(resp, "SISMEMBER", key, member))) {
+    private static void replaceMember(ServerConnection connection, byte[] key, byte[] oldMember, byte[] newMember) {
+        if (isNonNilAndNonZero(Replies.callOrThrow(connection, "SISMEMBER", key, newMember))) {
             throw new OperatorException(ELEMENT_EXISTS_ERROR);
         }
         runIfUnchanged(
-                resp,
+                connection,
                 key,
-                () -> isSuccess(Replies.callOrThrow(resp, "SISMEMBER", key, old)),
+                () -> isNonNilAndNonZero(Replies.callOrThrow(connection, "SISMEMBER", key, oldMember)),
                 // In this order, the set is never empty, so it keeps its expiry.
-                List.of(List.of("SADD", key, member), List.of("SREM", key, old)));
+                List.of(List.of("SADD", key, newMember), List.of("SREM", key, oldMember)));
     }
 
-    private static void deleteElement(ServerConnection resp, byte[] key, JsonNode body) {
-        var old = oldValue(body, 0);
+    private static void deleteElement(ServerConnection connection, byte[] key, JsonNode body) {
+        var oldElement = oldValue(body, 0);
         switch (body.path("type").asString("")) {
-            case "hash" -> requireSuccess(Replies.callOrThrow(resp, "HDEL", key, old), VALUE_CHANGED_ERROR);
-            case "set" -> requireSuccess(Replies.callOrThrow(resp, "SREM", key, old), VALUE_CHANGED_ERROR);
-            case "zset" -> requireSuccess(Replies.callOrThrow(resp, "ZREM", key, old), VALUE_CHANGED_ERROR);
-            case "stream" -> requireSuccess(Replies.callOrThrow(resp, "XDEL", key, old), VALUE_CHANGED_ERROR);
+            case "hash" ->
+                requireSuccess(Replies.callOrThrow(connection, "HDEL", key, oldElement), VALUE_CHANGED_ERROR);
+            case "set" -> requireSuccess(Replies.callOrThrow(connection, "SREM", key, oldElement), VALUE_CHANGED_ERROR);
+            case "zset" ->
+                requireSuccess(Replies.callOrThrow(connection, "ZREM", key, oldElement), VALUE_CHANGED_ERROR);
+            case "stream" ->
+                requireSuccess(Replies.callOrThrow(connection, "XDEL", key, oldElement), VALUE_CHANGED_ERROR);
             case "list" -> {
                 // LREM finds an element by its value, which other elements may have too.
                 long index = body.path("index").asLong(0);
-                var unique = UUID.randomUUID().toString();
+                var tombstone = UUID.randomUUID().toString();
                 runIfUnchanged(
-                        resp,
+                        connection,
                         key,
-                        () -> replyEquals(old, Replies.callOrThrow(resp, "LINDEX", key, index)),
-                        List.of(List.of("LSET", key, index, unique), List.of("LREM", key, 1, unique)));
+                        () -> replyEquals(oldElement, Replies.callOrThrow(connection, "LINDEX", key, index)),
+                        List.of(List.of("LSET", key, index, tombstone), List.of("LREM", key, 1, tombstone)));
             }
             default -> throw new OperatorException("this type has no elements");
         }
@@ -139,15 +150,15 @@ final class KeyEditor {
 
     /// Runs the commands if the element is unchanged.
     private static void runIfUnchanged(
-            ServerConnection resp, byte[] key, BooleanSupplier isUnchanged, List<List<Object>> commands) {
+            ServerConnection connection, byte[] key, BooleanSupplier isUnchanged, List<List<Object>> commands) {
         for (int attempt = 0; attempt < TRANSACTION_ATTEMPTS_MAX; attempt++) {
-            Replies.callOrThrow(resp, "WATCH", key);
+            Replies.callOrThrow(connection, "WATCH", key);
             if (!isUnchanged.getAsBoolean()) {
                 throw new OperatorException(VALUE_CHANGED_ERROR);
             }
-            Replies.callOrThrow(resp, "MULTI");
-            commands.forEach(command -> Replies.callOrThrow(resp, command.toArray()));
-            var reply = resp.call(List.of("EXEC"));
+            Replies.callOrThrow(connection, "MULTI");
+            commands.forEach(command -> Replies.callOrThrow(connection, command.toArray()));
+            var reply = connection.call(List.of("EXEC"));
             if (reply != null) {
                 Replies.requireNoError(reply);
                 Replies.asList(reply).forEach(Replies::requireNoError);
@@ -158,11 +169,11 @@ final class KeyEditor {
     }
 
     private static byte[] oldValue(JsonNode body, int column) {
-        var id = body.path("old").path(column);
-        if (!id.isString()) {
+        var encodedValue = body.path("old").path(column);
+        if (!encodedValue.isString()) {
             throw new OperatorException("the old element is missing");
         }
-        return KeyName.decodeId(id.asString());
+        return KeyName.decodeBase64UrlKey(encodedValue.asString());
     }
 
     /// What the user typed: UTF-8 text or, with `quoted`, one word as in redis-cli.
@@ -186,12 +197,12 @@ final class KeyEditor {
         return reply instanceof byte[] bytes && Arrays.equals(bytes, expected);
     }
 
-    private static boolean isSuccess(@Nullable Object reply) {
+    private static boolean isNonNilAndNonZero(@Nullable Object reply) {
         return reply != null && !reply.equals(0L);
     }
 
     private static void requireSuccess(@Nullable Object reply, String errorMessage) {
-        if (!isSuccess(reply)) {
+        if (!isNonNilAndNonZero(reply)) {
             throw new OperatorException(errorMessage);
         }
     }

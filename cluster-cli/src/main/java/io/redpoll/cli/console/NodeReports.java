@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// Tables for which each node reports some rows: subscriptions, the ACL log, and the load of slots.
 final class NodeReports {
     private static final int ROWS_MAX = 50;
-    private static final int SLOTS_MAX = 20;
+    private static final int TOP_SLOTS_MAX = 20;
 
     /// Of a node's list of channels; enough for about a thousand.
     private static final int CHANNEL_LIST_BYTES_MAX = 64 << 10;
@@ -41,31 +41,33 @@ final class NodeReports {
             var rows = new ArrayList<ObjectNode>();
             addChannels(session, resp, "", rows);
             addChannels(session, resp, "SHARD", rows);
-            if (Replies.callOrThrow(resp, "PUBSUB", "NUMPAT") instanceof Long patterns && patterns > 0) {
-                rows.add(Json.newObject().put("kind", "patterns").put("subscribers", patterns));
+            if (Replies.callOrThrow(resp, "PUBSUB", "NUMPAT") instanceof Long patternCount && patternCount > 0) {
+                rows.add(Json.newObject().put("kind", "patterns").put("subscribers", patternCount));
             }
             return rows;
         });
     }
 
-    private static void addChannels(Session session, ServerConnection resp, String prefix, List<ObjectNode> to) {
-        var words = new ArrayList<Object>(List.of("PUBSUB", prefix + "NUMSUB"));
-        words.addAll(readChannelNames(session, resp.address(), prefix + "CHANNELS"));
-        var counts = asList(Replies.callOrThrow(resp, words.toArray()));
-        for (int i = 0; i + 1 < counts.size(); i += 2) {
-            if (counts.get(i + 1) instanceof Long subscribers && subscribers > 0) {
-                to.add(Json.newObject()
-                        .put("kind", prefix.isEmpty() ? "channel" : "shard channel")
-                        .put("channel", displayText(counts.get(i)))
-                        .put("subscribers", subscribers));
+    private static void addChannels(
+            Session session, ServerConnection connection, String subcommandPrefix, List<ObjectNode> rows) {
+        var words = new ArrayList<Object>(List.of("PUBSUB", subcommandPrefix + "NUMSUB"));
+        words.addAll(readChannelNames(session, connection.address(), subcommandPrefix + "CHANNELS"));
+        var channelsAndCounts = asList(Replies.callOrThrow(connection, words.toArray()));
+        for (int i = 0; i + 1 < channelsAndCounts.size(); i += 2) {
+            if (channelsAndCounts.get(i + 1) instanceof Long subscriberCount && subscriberCount > 0) {
+                rows.add(Json.newObject()
+                        .put("kind", subcommandPrefix.isEmpty() ? "channel" : "shard channel")
+                        .put("channel", displayText(channelsAndCounts.get(i)))
+                        .put("subscribers", subscriberCount));
             }
         }
     }
 
     /// Uses another connection, because there may be millions of channels, and the rest of the reply is not read.
     private static List<?> readChannelNames(Session session, HostAndPort node, String subcommand) {
-        try (var resp = new ServerConnection(node, session.credentials)) {
-            var reply = resp.sendForStreaming(List.of("PUBSUB", subcommand))
+        try (var connection = new ServerConnection(node, session.credentials)) {
+            var reply = connection
+                    .sendForStreaming(List.of("PUBSUB", subcommand))
                     .replyReader()
                     .readReplyTruncatedTo(CHANNEL_LIST_BYTES_MAX);
             if (reply instanceof ReplyReader.Status refusal) {
@@ -96,17 +98,17 @@ final class NodeReports {
         }
         return collectTable(
                 session,
-                Nodes.masterIds(session.monitor.view()),
+                Nodes.slotOwningMasterIds(session.clusterMonitor.latestView()),
                 metric,
-                SLOTS_MAX,
+                TOP_SLOTS_MAX,
                 resp -> readSlotStats(resp, metric));
     }
 
-    private static List<ObjectNode> readSlotStats(ServerConnection resp, String metric) {
-        var reply =
-                resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
+    private static List<ObjectNode> readSlotStats(ServerConnection connection, String metric) {
+        var reply = connection.call(
+                List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(TOP_SLOTS_MAX)));
         if (reply instanceof String refusal && refusal.contains("sort metric")) {
-            throw new OperatorException(resp.address().displayText()
+            throw new OperatorException(connection.address().displayText()
                     + " counts only the keys of its slots. To measure their load, run CONFIG SET"
                     + " cluster-slot-stats-enabled yes on every node");
         }
@@ -119,7 +121,7 @@ final class NodeReports {
     }
 
     private static List<String> allNodeIds(Session session) {
-        return session.monitor.view().map().getNodesList().stream()
+        return session.clusterMonitor.latestView().map().getNodesList().stream()
                 .map(NodeEntry::getId)
                 .toList();
     }
@@ -127,35 +129,35 @@ final class NodeReports {
     /// Asks the nodes in parallel. Returns the `rows` with the highest values in a column, and the `silent` nodes.
     private static JsonNode collectTable(
             Session session,
-            List<String> nodes,
+            List<String> nodeIds,
             String sortColumn,
             int rowsMax,
-            Function<ServerConnection, List<ObjectNode>> report) {
-        var view = session.monitor.view();
-        var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
-        var reports = Parallel.askAll(nodes, id -> {
+            Function<ServerConnection, List<ObjectNode>> rowReader) {
+        var view = session.clusterMonitor.latestView();
+        var unresponsiveNodes = ConcurrentHashMap.<HostAndPort>newKeySet();
+        var rowsPerNode = Parallel.mapInParallel(nodeIds, id -> {
             var node = view.address(id);
             if (view.status(id) != null) {
-                try (var resp = new ServerConnection(node, session.credentials)) {
-                    return report.apply(resp).stream()
+                try (var connection = new ServerConnection(node, session.credentials)) {
+                    return rowReader.apply(connection).stream()
                             .map(row -> row.put("node", node.displayText()))
                             .toList();
                 } catch (NoAnswerException e) {
                     // The result names this node as silent.
                 }
             }
-            silent.add(node);
+            unresponsiveNodes.add(node);
             return List.<ObjectNode>of();
         });
         var root = Json.newObject();
         root.putArray("rows")
-                .addAll(reports.stream()
+                .addAll(rowsPerNode.stream()
                         .flatMap(List::stream)
                         .sorted(Comparator.comparingLong(
                                 row -> -row.path(sortColumn).asLong(0)))
                         .limit(rowsMax)
                         .toList());
-        new SilentNodes(List.copyOf(silent)).addTo(root);
+        new SilentNodes(List.copyOf(unresponsiveNodes)).addToJson(root);
         return root;
     }
 }

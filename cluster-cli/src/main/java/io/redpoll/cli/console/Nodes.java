@@ -13,7 +13,7 @@ final class Nodes {
     private Nodes() {}
 
     /// The ids of the masters that have slots.
-    static List<String> masterIds(ClusterView view) {
+    static List<String> slotOwningMasterIds(ClusterView view) {
         return view.map().getShardsList().stream()
                 .filter(shard -> shard.getSlotsCount() > 0)
                 .map(ShardEntry::getMaster)
@@ -21,8 +21,8 @@ final class Nodes {
     }
 
     /// The first master that answers.
-    static HostAndPort anyMaster(ClusterView view) {
-        return masterIds(view).stream()
+    static HostAndPort anyReachableMaster(ClusterView view) {
+        return slotOwningMasterIds(view).stream()
                 .filter(id -> view.status(id) != null)
                 .findFirst()
                 .map(view::address)

@@ -50,9 +50,11 @@ final class OperationLimits {
             throw new OperatorException("'" + text + "' is not HOST:PORT");
         }
         var address = AddressParser.parse(text);
-        var known = view.map().getNodesList().stream().flatMap(node -> Stream.of(node.getHost(), node.getHostname()));
+        var clusterHosts =
+                view.map().getNodesList().stream().flatMap(node -> Stream.of(node.getHost(), node.getHostname()));
         if (address.host().isEmpty()
-                || Stream.concat(known, extraAllowedHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {
+                || Stream.concat(clusterHosts, extraAllowedHosts.stream())
+                        .noneMatch(address.host()::equalsIgnoreCase)) {
             throw new OperatorException(
                     "the cluster has no node on %s yet. To allow this host, start the console with --new-hosts %s"
                             .formatted(address.host(), address.host()));

@@ -20,11 +20,11 @@ final class OperationOutput extends Writer {
 
     @Override
     public synchronized void write(char[] characters, int offset, int length) {
-        var added = new String(characters, offset, length);
-        if (added.startsWith("\r")) {
+        var newText = new String(characters, offset, length);
+        if (newText.startsWith("\r")) {
             text.setLength(text.lastIndexOf("\n") + 1);
         }
-        text.append(added.replaceAll("\r|\u001b\\[\\d*[mK]", ""));
+        text.append(newText.replaceAll("\r|\u001b\\[\\d*[mK]", ""));
         text.delete(0, Math.max(0, text.length() - CHARACTERS_MAX));
     }
 

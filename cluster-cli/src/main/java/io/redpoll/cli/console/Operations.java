@@ -35,20 +35,21 @@ final class Operations {
 
     /// The operations may use the console's cluster secret or its login for sentinels. So the console itself checks
     /// that the user may run the commands that have the same effect. SYNC returns all data, as a backup does.
-    private static final Map<String, List<String>> REQUIRED_COMMANDS = Map.of(
+    private static final Map<String, List<String>> REQUIRED_COMMANDS_BY_OPERATION = Map.of(
             "rebalance", List.of(MIGRATE_COMMAND),
             "add", List.of("CLUSTER MEET host 1", "CLUSTER REPLICATE id"),
             "remove", List.of(MIGRATE_COMMAND, "CLUSTER FAILOVER", "CLUSTER FORGET id", "CLUSTER RESET"),
             "backup", List.of("SYNC", "CLIENT PAUSE 1 WRITE"));
 
-    private record Started(String name, String user, long atMs, OperationOutput output, Future<Integer> exitCode) {}
+    private record Started(
+            String operationName, String user, long startedAtMs, OperationOutput output, Future<Integer> exitCode) {}
 
-    private final ClusterAccess cluster;
+    private final ClusterAccess clusterAccess;
     private final OperationLimits limits;
     private volatile @Nullable Started lastOperation;
 
-    Operations(ClusterAccess cluster, OperationLimits limits) {
-        this.cluster = cluster;
+    Operations(ClusterAccess clusterAccess, OperationLimits limits) {
+        this.clusterAccess = clusterAccess;
         this.limits = limits;
     }
 
@@ -68,7 +69,7 @@ final class Operations {
     /// changes all the time, so it is not compared.
     JsonNode startOperation(Session session, JsonNode request) {
         boolean isPlanStable = !request.path("operation").asString("").equals("rebalance")
-                || requestedMeasure(request) == Measure.SLOTS;
+                || requestedBalanceMeasure(request) == Measure.SLOTS;
         if (isPlanStable
                 && !planText(session, request).equals(request.path("plan").asString(""))) {
             throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
@@ -77,8 +78,8 @@ final class Operations {
         var command = buildCliCommand(session, request, output.terminal(), false);
         var task = new FutureTask<>(command::getAsInt);
         synchronized (this) {
-            var before = lastOperation;
-            if (before != null && !before.exitCode.isDone()) {
+            var previousOperation = lastOperation;
+            if (previousOperation != null && !previousOperation.exitCode.isDone()) {
                 throw new OperatorException("another operation is still running");
             }
             lastOperation = new Started(
@@ -89,26 +90,27 @@ final class Operations {
     }
 
     private IntSupplier buildCliCommand(Session session, JsonNode request, Terminal terminal, boolean isDryRun) {
-        var name = request.path("operation").asString("");
-        requirePermissions(session, name);
+        var operationName = request.path("operation").asString("");
+        requirePermissions(session, operationName);
         var options = clusterOptionsFor(session);
-        var view = session.monitor.view();
-        var node = request.path("node").asString("");
-        return switch (name) {
+        var view = session.clusterMonitor.latestView();
+        var nodeName = request.path("node").asString("");
+        return switch (operationName) {
             case "rebalance" ->
-                new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), requestedMeasure(request))::call;
+                new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), requestedBalanceMeasure(request))
+                        ::call;
             case "remove" ->
                 new RemoveCommand(
                         terminal,
                         MoveOptions.of(options, isDryRun),
-                        view.findNode(node).getId())::call;
+                        view.findNode(nodeName).getId())::call;
             case "add" -> {
-                var master = request.path("replicaOf").asString("");
+                var masterName = request.path("replicaOf").asString("");
                 yield new AddCommand(
                         terminal,
                         options,
-                        limits.parseAllowedAddress(node, view),
-                        master.isEmpty() ? null : master,
+                        limits.parseAllowedAddress(nodeName, view),
+                        masterName.isEmpty() ? null : masterName,
                         isDryRun)::call;
             }
             default ->
@@ -116,16 +118,16 @@ final class Operations {
         };
     }
 
-    private static Measure requestedMeasure(JsonNode request) {
+    private static Measure requestedBalanceMeasure(JsonNode request) {
         return Measure.valueOf(request.path("by").asString("slots").toUpperCase(Locale.ROOT));
     }
 
     private static void requirePermissions(Session session, String operation) {
-        var commands = REQUIRED_COMMANDS.get(operation);
+        var commands = REQUIRED_COMMANDS_BY_OPERATION.get(operation);
         if (commands == null) {
             throw new OperatorException("unknown operation: " + operation);
         }
-        var view = session.monitor.view();
+        var view = session.clusterMonitor.latestView();
         view.map().getNodesList().stream()
                 .filter(node -> !node.getFailing())
                 .forEach(node -> requirePermissions(session, HostAndPort.of(node), commands));
@@ -133,11 +135,11 @@ final class Operations {
 
     /// Each node may have its own rules for a user.
     private static void requirePermissions(Session session, HostAndPort node, List<String> commands) {
-        try (var resp = new ServerConnection(node, session.credentials)) {
+        try (var connection = new ServerConnection(node, session.credentials)) {
             for (var command : commands) {
                 var words = new ArrayList<>(List.of("ACL", "DRYRUN", session.user));
                 words.addAll(List.of(command.split(" ", -1)));
-                var reply = Replies.requireNoError(resp.call(words));
+                var reply = Replies.requireNoError(connection.call(words));
                 if (!reply.equals("OK")) {
                     throw new OperatorException(reply);
                 }
@@ -148,7 +150,7 @@ final class Operations {
     /// Names the sentinels, so that a node which is added cannot name those of another cluster.
     private ClusterOptions clusterOptionsFor(Session session) {
         try (var channels = new RpcChannels(session.credentials)) {
-            var sentinels = cluster.sentinels(session.credentials, channels, READ_TIMEOUT_SECONDS);
+            var sentinels = clusterAccess.sentinels(session.credentials, channels, READ_TIMEOUT_SECONDS);
             return ClusterOptions.of(session.credentials, sentinels.addresses());
         }
     }
@@ -156,23 +158,23 @@ final class Operations {
     /// Sends the state of the latest operation until the browser closes the page.
     void streamProgress(Session session, ConsoleApi.Events events) throws IOException, InterruptedException {
         while (true) {
-            session.markUsed();
-            var started = lastOperation;
-            events.send(started == null ? Json.newObject() : toJson(started));
+            session.requireActiveAndMarkUsed();
+            var operation = lastOperation;
+            events.send(operation == null ? Json.newObject() : toJson(operation));
             Thread.sleep(PROGRESS_INTERVAL);
         }
     }
 
-    private static JsonNode toJson(Started started) {
-        var state = started.exitCode.state(); // first, so that the output of a finished operation is complete
+    private static JsonNode toJson(Started operation) {
+        var state = operation.exitCode.state(); // first, so that the output of a finished operation is complete
         var json = Json.newObject()
-                .put("name", started.name)
-                .put("user", started.user)
-                .put("at", started.atMs)
+                .put("name", operation.operationName)
+                .put("user", operation.user)
+                .put("at", operation.startedAtMs)
                 .put("running", state == Future.State.RUNNING)
-                .put("output", started.output.text());
+                .put("output", operation.output.text());
         if (state == Future.State.FAILED) {
-            var failure = started.exitCode.exceptionNow();
+            var failure = operation.exitCode.exceptionNow();
             json.put("failure", ErrorText.of(failure));
         }
         return json;

@@ -13,10 +13,10 @@ final class PasswordHashes {
 
     private PasswordHashes() {}
 
-    /// @param command as in COMMAND INFO, such as `acl|list`
+    /// @param commandName as in COMMAND INFO, such as `acl|list`
     /// @param reply as [ReplyReader] reads it
-    static @Nullable Object hide(String command, @Nullable Object reply) {
-        if (!command.equals("acl|list") && !command.equals("acl|getuser")) {
+    static @Nullable Object redact(String commandName, @Nullable Object reply) {
+        if (!commandName.equals("acl|list") && !commandName.equals("acl|getuser")) {
             return reply;
         }
         return switch (reply) {
@@ -27,7 +27,7 @@ final class PasswordHashes {
                         .replaceAll("(hidden)")
                         .getBytes(ISO_8859_1);
             case List<?> elements ->
-                elements.stream().map(element -> hide(command, element)).toList();
+                elements.stream().map(element -> redact(commandName, element)).toList();
             default -> reply;
         };
     }

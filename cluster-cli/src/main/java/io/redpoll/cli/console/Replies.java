@@ -27,8 +27,8 @@ final class Replies {
     /// Runs a command. Text arguments are sent in ASCII, and each string of the reply is a `byte[]`.
     ///
     /// @throws OperatorException if the node refuses
-    static @Nullable Object callOrThrow(ServerConnection resp, Object... words) {
-        var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.toArguments(words)));
+    static @Nullable Object callOrThrow(ServerConnection connection, Object... words) {
+        var reply = connection.callForBinaryReply(TIMEOUT_MS, List.of(Pipeline.toArguments(words)));
         if (reply instanceof String error) {
             requireNoError(error);
         }

@@ -20,9 +20,9 @@ final class ReplyText {
     /// A reply as redis-cli shows it. Text with several lines, such as that of INFO, is shown without quotes.
     static String formatReply(@Nullable Object reply) {
         if (reply instanceof byte[] bytes) {
-            var lines = new String(bytes, US_ASCII);
-            if (lines.contains("\n") && lines.chars().allMatch(c -> c == '\r' || c == '\n' || (c >= ' ' && c < 0x7f))) {
-                return lines.replace("\r\n", "\n").stripTrailing();
+            var text = new String(bytes, US_ASCII);
+            if (text.contains("\n") && text.chars().allMatch(c -> c == '\r' || c == '\n' || (c >= ' ' && c < 0x7f))) {
+                return text.replace("\r\n", "\n").stripTrailing();
             }
         }
         return formatReply(reply, "");
@@ -35,12 +35,12 @@ final class ReplyText {
             case byte[] bytes -> quoted(bytes);
             case List<?> elements when elements.isEmpty() -> "(empty array)";
             case List<?> elements -> {
-                int width = Integer.toString(elements.size()).length();
+                int numberWidth = Integer.toString(elements.size()).length();
                 var lines = new ArrayList<String>();
                 for (var element : elements) {
                     var number = Integer.toString(lines.size() + 1);
-                    lines.add(" ".repeat(width - number.length()) + number + ") "
-                            + formatReply(element, indent + " ".repeat(width + 2)));
+                    lines.add(" ".repeat(numberWidth - number.length()) + number + ") "
+                            + formatReply(element, indent + " ".repeat(numberWidth + 2)));
                 }
                 yield String.join("\n" + indent, lines);
             }
@@ -50,7 +50,9 @@ final class ReplyText {
 
     /// Unlike redis-cli, this keeps letters that are not ASCII.
     private static String quoted(byte[] bytes) {
-        var shown = KeyName.displayText(bytes);
-        return shown.contains("\"") || shown.contains("\\") ? KeyName.quoted(bytes) : "\"" + shown + "\"";
+        var displayText = KeyName.displayText(bytes);
+        return displayText.contains("\"") || displayText.contains("\\")
+                ? KeyName.quoted(bytes)
+                : "\"" + displayText + "\"";
     }
 }

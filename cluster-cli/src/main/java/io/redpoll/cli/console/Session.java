@@ -10,33 +10,33 @@ final class Session {
 
     final String user;
     final Credentials credentials;
-    final ClusterMonitor monitor;
+    final ClusterMonitor clusterMonitor;
     /// The CSRF token. Every request that changes something must contain it, so that pages of other sites cannot send
     /// such requests.
     final String csrfToken;
 
     private volatile boolean isEnded;
-    private volatile long lastUsedNs = System.nanoTime();
+    private volatile long lastUsedAtNs = System.nanoTime();
 
-    Session(String user, Credentials credentials, ClusterMonitor monitor, String csrfToken) {
+    Session(String user, Credentials credentials, ClusterMonitor clusterMonitor, String csrfToken) {
         this.user = user;
         this.credentials = credentials;
-        this.monitor = monitor;
+        this.clusterMonitor = clusterMonitor;
         this.csrfToken = csrfToken;
     }
 
     /// Called by each request, and by an open page once a second.
     ///
     /// @throws OperatorException if the user was logged out
-    void markUsed() {
+    void requireActiveAndMarkUsed() {
         if (isEnded) {
             throw new OperatorException("not logged in");
         }
-        lastUsedNs = System.nanoTime();
+        lastUsedAtNs = System.nanoTime();
     }
 
     long idleNs() {
-        return System.nanoTime() - lastUsedNs;
+        return System.nanoTime() - lastUsedAtNs;
     }
 
     boolean isExpired() {

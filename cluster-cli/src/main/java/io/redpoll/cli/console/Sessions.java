@@ -22,21 +22,21 @@ final class Sessions implements AutoCloseable {
     /// Each waiting login holds one of the console's connections.
     private static final int WAITING_LOGINS_MAX = 32;
 
-    private static final long LOGIN_WAIT_SECONDS = 5;
+    private static final long LOGIN_PERMIT_TIMEOUT_SECONDS = 5;
     private static final int SECRET_BYTES = 32;
     private static final Duration WRONG_PASSWORD_DELAY = Duration.ofSeconds(1);
     private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
 
-    private final ClusterAccess cluster;
-    private final ClusterMonitor monitor;
+    private final ClusterAccess clusterAccess;
+    private final ClusterMonitor clusterMonitor;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Session> sessionsById = new ConcurrentHashMap<>();
     private final Semaphore loginPermits = new Semaphore(CONCURRENT_LOGINS_MAX);
     private final Thread cleanupThread;
 
-    Sessions(ClusterAccess cluster) {
-        this.cluster = cluster;
-        monitor = new ClusterMonitor(cluster);
+    Sessions(ClusterAccess clusterAccess) {
+        this.clusterAccess = clusterAccess;
+        clusterMonitor = new ClusterMonitor(clusterAccess);
         cleanupThread = Thread.ofVirtual().name("sessions").start(this::cleanupLoop);
     }
 
@@ -55,7 +55,7 @@ final class Sessions implements AutoCloseable {
     /// Logs out each user who has closed all pages, was deleted, or whose password has changed.
     void endInvalidSessions() {
         sessionsById.forEach((id, session) -> {
-            if (session.isExpired() || cluster.areCredentialsRefused(session.credentials)) {
+            if (session.isExpired() || clusterAccess.areCredentialsRefused(session.credentials)) {
                 logOut(id);
             }
         });
@@ -63,14 +63,14 @@ final class Sessions implements AutoCloseable {
 
     /// Chooses valid credentials for the monitor: those from the command line, or else those of a logged-in user.
     private void chooseMonitorCredentials() {
-        var present = monitor.credentials();
-        if (present == null || cluster.areCredentialsRefused(present)) {
+        var currentCredentials = clusterMonitor.credentials();
+        if (currentCredentials == null || clusterAccess.areCredentialsRefused(currentCredentials)) {
             Stream.concat(
-                            Stream.of(cluster.commandLineCredentials()),
+                            Stream.of(clusterAccess.commandLineCredentials()),
                             sessionsById.values().stream().map(session -> session.credentials))
-                    .filter(login -> !cluster.areCredentialsRefused(login))
+                    .filter(login -> !clusterAccess.areCredentialsRefused(login))
                     .findFirst()
-                    .ifPresent(monitor::useCredentials);
+                    .ifPresent(clusterMonitor::useCredentials);
         }
     }
 
@@ -80,12 +80,12 @@ final class Sessions implements AutoCloseable {
     /// @throws OperatorException if the cluster refuses
     String logIn(String user, String password) throws InterruptedException {
         if (loginPermits.getQueueLength() >= WAITING_LOGINS_MAX
-                || !loginPermits.tryAcquire(LOGIN_WAIT_SECONDS, TimeUnit.SECONDS)) {
+                || !loginPermits.tryAcquire(LOGIN_PERMIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new OperatorException("too many logins at the same time: try again");
         }
         try {
-            var credentials = cluster.logIn(user, password);
-            var id = newSecret();
+            var credentials = clusterAccess.logIn(user, password);
+            var sessionId = newSecret();
             synchronized (this) {
                 if (sessionsById.size() >= SESSIONS_MAX) {
                     sessionsById.entrySet().stream()
@@ -93,14 +93,14 @@ final class Sessions implements AutoCloseable {
                                     entry -> entry.getValue().idleNs()))
                             .ifPresent(idle -> logOut(idle.getKey()));
                 }
-                sessionsById.put(id, new Session(user, credentials, monitor, newSecret()));
+                sessionsById.put(sessionId, new Session(user, credentials, clusterMonitor, newSecret()));
             }
-            if (monitor.isPollingFailing()) {
-                monitor.useCredentials(credentials);
+            if (clusterMonitor.isPollingFailing()) {
+                clusterMonitor.useCredentials(credentials);
             } else {
                 chooseMonitorCredentials();
             }
-            return id;
+            return sessionId;
         } catch (OperatorException e) {
             if (!password.isEmpty()) {
                 Pause.sleep(WRONG_PASSWORD_DELAY);
@@ -119,17 +119,17 @@ final class Sessions implements AutoCloseable {
 
     /// The session of a cookie; null if there is none.
     @Nullable
-    Session find(String id) {
-        var session = sessionsById.get(id);
+    Session findAndMarkUsed(String sessionId) {
+        var session = sessionsById.get(sessionId);
         if (session == null || session.isExpired()) {
             return null;
         }
-        session.markUsed();
+        session.requireActiveAndMarkUsed();
         return session;
     }
 
-    void logOut(String id) {
-        var session = sessionsById.remove(id);
+    void logOut(String sessionId) {
+        var session = sessionsById.remove(sessionId);
         if (session != null) {
             session.end();
         }
@@ -139,6 +139,6 @@ final class Sessions implements AutoCloseable {
     public void close() {
         cleanupThread.interrupt();
         sessionsById.keySet().forEach(this::logOut);
-        monitor.close();
+        clusterMonitor.close();
     }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The files of the module `console`, compressed.
 final class StaticFiles {
-    private static final Map<String, String> MIME_TYPES = Map.of(
+    private static final Map<String, String> MIME_TYPE_BY_FILE = Map.of(
             "/index.html", "text/html; charset=utf-8",
             "/console.js", "text/javascript; charset=utf-8",
             "/console.css", "text/css; charset=utf-8",
@@ -20,7 +20,7 @@ final class StaticFiles {
     /// The MIME type of a file; null if there is no such file.
     @Nullable
     String mimeType(String path) {
-        return MIME_TYPES.get(fileName(path));
+        return MIME_TYPE_BY_FILE.get(fileName(path));
     }
 
     private static String fileName(String path) {
@@ -30,15 +30,15 @@ final class StaticFiles {
     /// The compressed content of a file; null if it was not built.
     byte @Nullable [] gzippedContent(String path) throws IOException {
         var name = fileName(path);
-        var gzip = gzipCache.get(name);
-        if (gzip == null) {
-            gzip = readAndCompress(name);
-            if (gzip == null) {
+        var gzippedBytes = gzipCache.get(name);
+        if (gzippedBytes == null) {
+            gzippedBytes = readAndCompress(name);
+            if (gzippedBytes == null) {
                 return null;
             }
-            gzipCache.put(name, gzip);
+            gzipCache.put(name, gzippedBytes);
         }
-        return gzip;
+        return gzippedBytes;
     }
 
     private static byte @Nullable [] readAndCompress(String name) throws IOException {

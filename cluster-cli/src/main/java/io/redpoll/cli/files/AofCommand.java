@@ -58,35 +58,35 @@ public final class AofCommand {
     int check(
             @Parameters(paramLabel = "DIR", description = PATH_HELP) Path path,
             @Option(names = "--json", description = "Writes JSON.") boolean isJson) {
-        var base = new Base();
+        var baseFileSink = new Base();
         var config = LogDirectory.findConfig(path);
-        var found = runCheck(config, base);
+        var checkResult = runCheck(config, baseFileSink);
         if (isJson) {
             var json = Json.newObject()
-                    .put("sound", found.problems().isEmpty())
-                    .put("keysInBase", base.contents.keyCount())
-                    .put("commands", found.commandCount())
-                    .put("increments", found.incrementalFileCount())
-                    .put("epoch", found.lastEpoch())
-                    .put("verifiedEnd", found.verifiedEndPosition())
-                    .put("edited", found.wasExternallyEdited())
-                    .put("tornBytes", found.tornTailBytes());
+                    .put("sound", checkResult.problems().isEmpty())
+                    .put("keysInBase", baseFileSink.contents.keyCount())
+                    .put("commands", checkResult.commandCount())
+                    .put("increments", checkResult.incrementalFileCount())
+                    .put("epoch", checkResult.lastEpoch())
+                    .put("verifiedEnd", checkResult.verifiedEndPosition())
+                    .put("edited", checkResult.wasExternallyEdited())
+                    .put("tornBytes", checkResult.tornTailBytes());
             var problems = json.putArray("problems");
-            found.problems().forEach(problems::add);
+            checkResult.problems().forEach(problems::add);
             Json.print(terminal, json);
         } else {
-            found.problems().forEach(terminal::printError);
+            checkResult.problems().forEach(terminal::printError);
             terminal.printLine("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
                     .formatted(
-                            found.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
+                            checkResult.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
                             config.aofDirectoryPath(),
-                            Terminal.formatNumber(base.contents.keyCount()),
-                            Terminal.formatNumber(found.commandCount()),
-                            found.incrementalFileCount(),
-                            found.verifiedEndPosition(),
-                            found.lastEpoch()));
+                            Terminal.formatNumber(baseFileSink.contents.keyCount()),
+                            Terminal.formatNumber(checkResult.commandCount()),
+                            checkResult.incrementalFileCount(),
+                            checkResult.verifiedEndPosition(),
+                            checkResult.lastEpoch()));
         }
-        return found.problems().isEmpty() ? 0 : 1;
+        return checkResult.problems().isEmpty() ? 0 : 1;
     }
 
     @Command(
@@ -99,11 +99,12 @@ public final class AofCommand {
     int accept(@Parameters(paramLabel = "DIR", description = PATH_HELP) Path path) {
         var config = LogDirectory.findConfig(path);
         try {
-            var accepted = AofEdits.acceptEditedFiles(config, Disk.system(), new Base());
-            var ok = terminal.styled(Style.GOOD, "[OK]");
-            accepted.forEach(file -> terminal.printLine("%s %s is accepted as it is now".formatted(ok, file)));
-            if (accepted.isEmpty()) {
-                terminal.printLine("%s %s has no changes to accept".formatted(ok, config.aofDirectoryPath()));
+            var acceptedFiles = AofEdits.acceptEditedFiles(config, Disk.system(), new Base());
+            var okLabel = terminal.styled(Style.GOOD, "[OK]");
+            acceptedFiles.forEach(
+                    file -> terminal.printLine("%s %s is accepted as it is now".formatted(okLabel, file)));
+            if (acceptedFiles.isEmpty()) {
+                terminal.printLine("%s %s has no changes to accept".formatted(okLabel, config.aofDirectoryPath()));
             }
             return 0;
         } catch (IOException e) {
@@ -130,66 +131,70 @@ public final class AofCommand {
                                 "Or the position of the first record to be left out: a number, as check and the"
                                         + " replication offset give it."
                             })
-                    String at,
+                    String timeOrOffset,
             @Option(
                             names = "--to",
                             required = true,
                             paramLabel = "DIR",
                             description =
                                     "The data directory of the copy, for a new node. It must be empty or not exist.")
-                    Path to,
-            @Parameters(paramLabel = "DIR", description = PATH_HELP) Path path) {
-        var from = LogDirectory.findConfig(path);
+                    Path targetDirectory,
+            @Parameters(paramLabel = "DIR", description = PATH_HELP) Path sourcePath) {
+        var sourceConfig = LogDirectory.findConfig(sourcePath);
         var copy = new AofTruncatedCopy(
-                from,
-                JournalConfig.defaults(to, from.aofDirectoryName(), from.aofFileName()),
+                sourceConfig,
+                JournalConfig.defaults(targetDirectory, sourceConfig.aofDirectoryName(), sourceConfig.aofFileName()),
                 Disk.system(),
                 new Base());
-        var result = writeTruncatedCopy(copy, at);
+        var result = writeTruncatedCopy(copy, timeOrOffset);
         terminal.printLine("%s %s has everything before position %d: a base and %s commands%s"
                 .formatted(
                         terminal.styled(Style.GOOD, "[OK]"),
-                        to,
+                        targetDirectory,
                         result.endPosition(),
                         Terminal.formatNumber(result.commandCount()),
                         result.hasCopiedEverything() ? "; nothing was left out" : ""));
         return 0;
     }
 
-    private static AofCheck.Found runCheck(JournalConfig config, Base base) {
+    private static AofCheck.Found runCheck(JournalConfig config, Base baseFileSink) {
         try {
-            return AofCheck.checkAllFiles(config, Disk.system(), base);
+            return AofCheck.checkAllFiles(config, Disk.system(), baseFileSink);
         } catch (IOException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static AofTruncatedCopy.Made writeTruncatedCopy(AofTruncatedCopy copy, String at) {
-        Long second = parseEpochSecond(at);
+    private static AofTruncatedCopy.Made writeTruncatedCopy(AofTruncatedCopy copy, String timeOrOffset) {
+        Long epochSecond = parseEpochSecond(timeOrOffset);
         try {
-            return second == null ? copy.copyUpToPosition(parseOffset(at)) : copy.copyUpToSecond(second);
+            return epochSecond == null
+                    ? copy.copyUpToPosition(parseOffset(timeOrOffset))
+                    : copy.copyUpToSecond(epochSecond);
         } catch (IOException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static long parseOffset(String at) {
+    private static long parseOffset(String offsetText) {
         try {
-            return Long.parseLong(at);
+            return Long.parseLong(offsetText);
         } catch (NumberFormatException e) {
-            throw new OperatorException("'" + at + "' is neither a position nor a date and time");
+            throw new OperatorException("'" + offsetText + "' is neither a position nor a date and time");
         }
     }
 
     /// Null if the text is not a time in seconds.
-    private static @Nullable Long parseEpochSecond(String at) {
+    private static @Nullable Long parseEpochSecond(String timeText) {
         try {
-            if (at.startsWith("@")) {
-                return Long.valueOf(at.substring(1));
+            if (timeText.startsWith("@")) {
+                return Long.valueOf(timeText.substring(1));
             }
-            return at.matches(".*(Z|[+-][0-9:]{2,6})") && at.indexOf('T') > 0
-                    ? OffsetDateTime.parse(at).toEpochSecond()
-                    : LocalDateTime.parse(at).atZone(ZoneId.systemDefault()).toEpochSecond();
+            return timeText.matches(".*(Z|[+-][0-9:]{2,6})") && timeText.indexOf('T') > 0
+                    ? OffsetDateTime.parse(timeText).toEpochSecond()
+                    : LocalDateTime.parse(timeText)
+                            .atZone(ZoneId.systemDefault())
+                            .toEpochSecond();
         } catch (DateTimeException | NumberFormatException e) {
             return null;
         }

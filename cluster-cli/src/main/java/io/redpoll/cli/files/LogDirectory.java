@@ -31,15 +31,17 @@ final class LogDirectory {
     }
 
     private static JournalConfig configFromManifest(Path manifest) {
-        var absolute = manifest.toAbsolutePath().normalize();
-        var directory = absolute.getParent();
-        var data = directory == null ? null : directory.getParent();
-        if (directory == null || data == null) {
+        var absoluteManifest = manifest.toAbsolutePath().normalize();
+        var appendDirectory = absoluteManifest.getParent();
+        var dataDirectory = appendDirectory == null ? null : appendDirectory.getParent();
+        if (appendDirectory == null || dataDirectory == null) {
             throw new OperatorException(manifest + " must not be in the root directory");
         }
-        var name = absolute.getFileName().toString();
+        var name = absoluteManifest.getFileName().toString();
         return JournalConfig.defaults(
-                data, directory.getFileName().toString(), name.substring(0, name.length() - MANIFEST_SUFFIX.length()));
+                dataDirectory,
+                appendDirectory.getFileName().toString(),
+                name.substring(0, name.length() - MANIFEST_SUFFIX.length()));
     }
 
     private static List<Path> listManifests(Path directory) {

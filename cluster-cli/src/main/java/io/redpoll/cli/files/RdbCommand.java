@@ -47,7 +47,7 @@ public final class RdbCommand {
                     Json.newObject()
                             .put("keys", contents.keyCount())
                             .put("expires", contents.expiringKeyCount())
-                            .put("databases", contents.databases().size())
+                            .put("databases", contents.databaseNumbers().size())
                             .put("libraries", contents.libraryCount()));
         } else {
             terminal.printLine("%s %s: %s keys in %d databases, %s of them with an expiry; %d libraries of functions"
@@ -55,7 +55,7 @@ public final class RdbCommand {
                             terminal.styled(Style.GOOD, "[OK]"),
                             path,
                             Terminal.formatNumber(contents.keyCount()),
-                            contents.databases().size(),
+                            contents.databaseNumbers().size(),
                             Terminal.formatNumber(contents.expiringKeyCount()),
                             contents.libraryCount()));
         }

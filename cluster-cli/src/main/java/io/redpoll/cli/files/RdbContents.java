@@ -6,13 +6,13 @@ import java.util.Set;
 
 /// Counts the content of an RDB file.
 public final class RdbContents implements RdbFile.Visitor {
-    private final Set<Integer> databases = new HashSet<>();
+    private final Set<Integer> databaseNumbers = new HashSet<>();
     private long keyCount;
     private long expiringKeyCount;
     private int libraryCount;
 
     @Override
-    public void onLibrary(byte[] text) {
+    public void onFunctionLibrary(byte[] libraryCode) {
         libraryCount++;
     }
 
@@ -20,12 +20,12 @@ public final class RdbContents implements RdbFile.Visitor {
     public void onEntry(RdbFile.Entry entry) {
         keyCount++;
         expiringKeyCount += entry.expiresAtMs() > 0 ? 1 : 0;
-        databases.add(entry.database());
+        databaseNumbers.add(entry.database());
     }
 
     /// The databases that have keys.
-    public Set<Integer> databases() {
-        return databases;
+    public Set<Integer> databaseNumbers() {
+        return databaseNumbers;
     }
 
     public long keyCount() {

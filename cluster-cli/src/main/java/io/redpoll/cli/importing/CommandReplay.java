@@ -20,18 +20,18 @@ final class CommandReplay implements AutoCloseable {
 
     private static final long READ_TIMEOUT_MS = 100;
 
-    private final SourceLink link;
+    private final SourceLink sourceLink;
     private final CommandSender sender;
     private final RespReader reader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
-    private final ByteBuf buffer = UnpooledByteBufAllocator.DEFAULT.directBuffer(BATCH_BYTES);
+    private final ByteBuf commandBuffer = UnpooledByteBufAllocator.DEFAULT.directBuffer(BATCH_BYTES);
     private long consumedBytes;
     private volatile long appliedOffset;
 
-    CommandReplay(SourceLink link, CommandSender sender) {
-        this.link = link;
+    CommandReplay(SourceLink sourceLink, CommandSender sender) {
+        this.sourceLink = sourceLink;
         this.sender = sender;
-        this.appliedOffset = link.snapshotOffset();
+        this.appliedOffset = sourceLink.snapshotOffset();
     }
 
     /// The offset up to which the target has run the commands. For any thread.
@@ -47,41 +47,43 @@ final class CommandReplay implements AutoCloseable {
     void replayUntil(LongSupplier endOffset) {
         while (appliedOffset < endOffset.getAsLong()) {
             if (fillBuffer() == 0) {
-                link.requireStillReceiving();
+                sourceLink.requireStillReceiving();
                 continue;
             }
-            long first = buffer.memoryAddress() + buffer.readerIndex();
-            long last = buffer.memoryAddress() + buffer.writerIndex();
+            long startAddress = commandBuffer.memoryAddress() + commandBuffer.readerIndex();
+            long endAddress = commandBuffer.memoryAddress() + commandBuffer.writerIndex();
             requests.clear();
-            long next = reader.read(first, last, requests, Integer.MAX_VALUE);
+            long unparsedAddress = reader.read(startAddress, endAddress, requests, Integer.MAX_VALUE);
             for (int i = 0; i < requests.count(); i++) {
                 sender.send(requests, i);
             }
             if (reader.protocolError() != null) {
-                throw new OperatorException(
-                        link.master().displayText() + " sent data that is not a command: " + reader.protocolError());
+                throw new OperatorException(sourceLink.masterAddress().displayText()
+                        + " sent data that is not a command: " + reader.protocolError());
             }
-            buffer.skipBytes((int) (next - first));
-            consumedBytes += next - first;
+            commandBuffer.skipBytes((int) (unparsedAddress - startAddress));
+            consumedBytes += unparsedAddress - startAddress;
             sender.awaitReplies();
-            appliedOffset = link.snapshotOffset() + consumedBytes;
-            link.setAppliedOffset(appliedOffset);
+            appliedOffset = sourceLink.snapshotOffset() + consumedBytes;
+            sourceLink.setAppliedOffset(appliedOffset);
             if (sender.consumeAckRequest()) {
-                link.acknowledgeNow();
+                sourceLink.acknowledgeNow();
             }
         }
     }
 
     private int fillBuffer() {
-        buffer.discardReadBytes();
-        if (buffer.readableBytes() > COMMAND_BYTES_MAX) {
-            throw new OperatorException(link.master().displayText() + " sent a command of more than 1 GB");
+        commandBuffer.discardReadBytes();
+        if (commandBuffer.readableBytes() > COMMAND_BYTES_MAX) {
+            throw new OperatorException(sourceLink.masterAddress().displayText() + " sent a command of more than 1 GB");
         }
-        buffer.ensureWritable(BATCH_BYTES);
+        commandBuffer.ensureWritable(BATCH_BYTES);
         try {
-            int read = link.commandSpool().read(buffer.nioBuffer(buffer.writerIndex(), BATCH_BYTES), READ_TIMEOUT_MS);
-            buffer.writerIndex(buffer.writerIndex() + read);
-            return read;
+            int bytesRead = sourceLink
+                    .commandSpool()
+                    .read(commandBuffer.nioBuffer(commandBuffer.writerIndex(), BATCH_BYTES), READ_TIMEOUT_MS);
+            commandBuffer.writerIndex(commandBuffer.writerIndex() + bytesRead);
+            return bytesRead;
         } catch (IOException e) {
             throw new OperatorException("cannot read the commands that were received: " + e.getMessage());
         }
@@ -89,6 +91,6 @@ final class CommandReplay implements AutoCloseable {
 
     @Override
     public void close() {
-        buffer.release();
+        commandBuffer.release();
     }
 }

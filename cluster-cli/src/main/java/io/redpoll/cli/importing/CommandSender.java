@@ -44,13 +44,13 @@ final class CommandSender {
     private final CommandFinder commandFinder = new CommandFinder(newCommandTable(), true);
     private final KeyPositions keyPositions = new KeyPositions();
     private final Streamed currentCommand = new Streamed();
-    private final TargetMasters target;
-    private final List<Pipeline> masters;
+    private final TargetMasters targetMasters;
+    private final List<Pipeline> masterPipelines;
     private final BitSet sourceSlots;
     private final SkippedData skippedData;
     private final boolean targetHadKeys;
     private final CrossSlotCommand crossSlotCommand;
-    private int database;
+    private int selectedDatabase;
     private boolean isAckRequested;
 
     /// A command in the buffer.
@@ -70,28 +70,28 @@ final class CommandSender {
                     requests.argumentAddress(requestIndex, index), requests.argumentLength(requestIndex, index));
         }
 
-        byte[][] words() {
+        byte[][] copyAllArguments() {
             var words = new byte[count()][];
             Arrays.setAll(words, i -> at(i).toBytes(Integer.MAX_VALUE));
             return words;
         }
     }
 
-    /// @param masters connections to the target's nodes, in their order
+    /// @param masterPipelines connections to the target's nodes, in their order
     /// @param sourceSlots the slots of the source master; only their keys are changed
     /// @param targetHadKeys whether the target had keys before the import
     CommandSender(
-            TargetMasters target,
-            List<Pipeline> masters,
+            TargetMasters targetMasters,
+            List<Pipeline> masterPipelines,
             BitSet sourceSlots,
             SkippedData skippedData,
             boolean targetHadKeys) {
         this.targetHadKeys = targetHadKeys;
-        this.target = target;
-        this.masters = masters;
+        this.targetMasters = targetMasters;
+        this.masterPipelines = masterPipelines;
         this.sourceSlots = sourceSlots;
         this.skippedData = skippedData;
-        this.crossSlotCommand = new CrossSlotCommand(target, masters);
+        this.crossSlotCommand = new CrossSlotCommand(targetMasters, masterPipelines);
     }
 
     /// The table of data commands, which is needed to find the keys among a command's arguments.
@@ -107,9 +107,9 @@ final class CommandSender {
     }
 
     /// Sends one command, or skips it.
-    void send(Requests requests, int request) {
+    void send(Requests requests, int requestIndex) {
         currentCommand.requests = requests;
-        currentCommand.requestIndex = request;
+        currentCommand.requestIndex = requestIndex;
         var name = currentCommand.at(0).prefixAsText(COMMAND_NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
         if (name.equals("restore-asking") && sourceSlots.cardinality() < HashSlot.COUNT) {
             // The deletion at the key's old master comes in another stream, and could be applied later.
@@ -120,24 +120,25 @@ final class CommandSender {
             case "xcfgset", "xidmprecord" -> {} // they concern ids that ProducerIds removes
             case "spublish" -> {} // it has no subscribers yet
             case "replconf" -> isAckRequested = true;
-            case "select" -> database = currentCommand.count() > 1 ? parseDatabase(currentCommand.at(1)) : 0;
+            case "select" -> selectedDatabase = currentCommand.count() > 1 ? parseDatabase(currentCommand.at(1)) : 0;
             case "flushall", "flushdb" -> forwardFlushCommand(name);
             case "swapdb" -> forwardSwapdb();
-            case "script" -> masters.forEach(master -> master.send(currentCommand.words()));
+            case "script" -> masterPipelines.forEach(master -> master.send(currentCommand.copyAllArguments()));
             case "function" -> forwardFunction();
-            case "publish" -> masters.getFirst().send(currentCommand.words());
+            case "publish" -> masterPipelines.getFirst().send(currentCommand.copyAllArguments());
             default -> {
-                var found = commandFinder.find(requests, request);
-                if (found == Command.UNKNOWN || !found.acceptsArgumentCount(currentCommand.count())) {
-                    skippedData.add("commands that Redpoll does not have: " + name);
+                var command = commandFinder.find(requests, requestIndex);
+                if (command == Command.UNKNOWN || !command.acceptsArgumentCount(currentCommand.count())) {
+                    skippedData.countSkipped("commands that Redpoll does not have: " + name);
                 } else if (skippedData.mustSkipCommand(name)) {
-                    skippedData.add("commands for skipped keys: " + name);
-                } else if (target.isCluster() && database != 0) {
-                    skippedData.add("commands for database " + database + ", which a cluster does not have");
-                } else if (found.findKeys(currentCommand, keyPositions) && keyPositions.count() > 0) {
-                    forwardByKeys(found);
+                    skippedData.countSkipped("commands for skipped keys: " + name);
+                } else if (targetMasters.isCluster() && selectedDatabase != 0) {
+                    skippedData.countSkipped(
+                            "commands for database " + selectedDatabase + ", which a cluster does not have");
+                } else if (command.findKeys(currentCommand, keyPositions) && keyPositions.count() > 0) {
+                    forwardByKeys(command);
                 } else {
-                    skippedData.add("commands without keys: " + name);
+                    skippedData.countSkipped("commands without keys: " + name);
                 }
             }
         }
@@ -149,35 +150,36 @@ final class CommandSender {
 
     /// Returns when the target has run all commands.
     void awaitReplies() {
-        masters.forEach(Pipeline::awaitReplies);
+        masterPipelines.forEach(Pipeline::awaitReplies);
     }
 
     /// Whether the source has asked for an acknowledgement since the last call.
     boolean consumeAckRequest() {
-        boolean wanted = isAckRequested;
+        boolean wasRequested = isAckRequested;
         isAckRequested = false;
-        return wanted;
+        return wasRequested;
     }
 
-    private void forwardFlushCommand(String name) {
-        if (name.equals("flushdb") && target.isCluster() && database != 0) {
+    private void forwardFlushCommand(String commandName) {
+        if (commandName.equals("flushdb") && targetMasters.isCluster() && selectedDatabase != 0) {
             return;
         }
-        requireTargetWasEmpty(name);
+        requireTargetWasEmpty(commandName);
         if (sourceSlots.cardinality() < HashSlot.COUNT) {
-            for (var master : masters) {
-                for (int each : name.equals("flushdb") ? List.of(database) : databasesInUse(master)) {
-                    master.selectDatabase(each);
-                    removeKeysOfSource(master);
+            for (var master : masterPipelines) {
+                for (int databaseNumber :
+                        commandName.equals("flushdb") ? List.of(selectedDatabase) : databasesInUse(master)) {
+                    master.selectDatabase(databaseNumber);
+                    unlinkKeysInSourceSlots(master);
                 }
             }
             return;
         }
-        for (var master : masters) {
-            if (!target.isCluster()) {
-                master.selectDatabase(database);
+        for (var master : masterPipelines) {
+            if (!targetMasters.isCluster()) {
+                master.selectDatabase(selectedDatabase);
             }
-            master.send(toArguments(name));
+            master.send(toArguments(commandName));
         }
     }
 
@@ -194,16 +196,16 @@ final class CommandSender {
 
     /// Deletes the keys of the source master's slots, because in a cluster a master's FLUSHALL affects only its own
     /// slots.
-    private void removeKeysOfSource(Pipeline master) {
+    private void unlinkKeysInSourceSlots(Pipeline master) {
         var cursor = toArguments("0")[0];
         do {
             if (!(master.call(toArguments("SCAN", cursor, "COUNT", "1000")) instanceof List<?> reply
                     && reply.size() == 2
-                    && reply.get(0) instanceof byte[] next
+                    && reply.get(0) instanceof byte[] nextCursor
                     && reply.get(1) instanceof List<?> keys)) {
                 throw new OperatorException(master.address().displayText() + " does not list its keys");
             }
-            cursor = next;
+            cursor = nextCursor;
             for (var each : keys) {
                 if (each instanceof byte[] key && sourceSlots.get(HashSlot.of(key))) {
                     master.send(toArguments("UNLINK", key));
@@ -213,50 +215,50 @@ final class CommandSender {
     }
 
     private void forwardSwapdb() {
-        if (target.isCluster()) {
-            skippedData.add("commands that exchange databases, which a cluster does not have");
+        if (targetMasters.isCluster()) {
+            skippedData.countSkipped("commands that exchange databases, which a cluster does not have");
         } else {
             requireTargetWasEmpty("swapdb");
-            masters.forEach(master -> master.send(currentCommand.words()));
+            masterPipelines.forEach(master -> master.send(currentCommand.copyAllArguments()));
         }
     }
 
-    private void requireTargetWasEmpty(String name) {
+    private void requireTargetWasEmpty(String commandName) {
         if (targetHadKeys) {
-            throw new OperatorException("a client of the source sent " + name.toUpperCase(Locale.ROOT)
+            throw new OperatorException("a client of the source sent " + commandName.toUpperCase(Locale.ROOT)
                     + ", which would also affect the keys that the target had before the import");
         }
     }
 
     /// Each master of a cluster sends the same functions, so existing ones are replaced.
     private void forwardFunction() {
-        var sent = new ArrayList<>(List.of(currentCommand.words()));
+        var arguments = new ArrayList<>(List.of(currentCommand.copyAllArguments()));
         boolean isLoad = currentCommand.count() > 1 && currentCommand.at(1).is("LOAD");
         boolean isRestore = currentCommand.count() == 3 && currentCommand.at(1).is("RESTORE");
         if (isRestore) {
-            sent.add(toArguments("REPLACE")[0]);
+            arguments.add(toArguments("REPLACE")[0]);
         } else if (isLoad && currentCommand.count() == 3) {
-            sent.add(2, toArguments("REPLACE")[0]);
+            arguments.add(2, toArguments("REPLACE")[0]);
         }
-        masters.forEach(master -> master.send(sent.toArray(byte[][]::new)));
+        masterPipelines.forEach(master -> master.send(arguments.toArray(byte[][]::new)));
     }
 
-    private void forwardByKeys(Command found) {
+    private void forwardByKeys(Command command) {
         int slot = currentCommand.at(keyPositions.positionOf(0)).slot();
         if (!sourceSlots.get(slot)) {
             return; // for instance, the master deletes its old copies of keys that another master has
         }
-        boolean isWithinSlot = true;
+        boolean areAllKeysInOneSlot = true;
         for (int i = 1; i < keyPositions.count(); i++) {
-            isWithinSlot &= currentCommand.at(keyPositions.positionOf(i)).slot() == slot;
+            areAllKeysInOneSlot &= currentCommand.at(keyPositions.positionOf(i)).slot() == slot;
         }
-        if (isWithinSlot || !target.isCluster()) {
-            var master = masters.get(target.nodeIndexOf(slot));
-            master.selectDatabase(database);
+        if (areAllKeysInOneSlot || !targetMasters.isCluster()) {
+            var master = masterPipelines.get(targetMasters.nodeIndexOf(slot));
+            master.selectDatabase(selectedDatabase);
             sendCurrentCommand(master);
             return;
         }
-        switch (found.name) {
+        switch (command.name) {
             case "del", "unlink" -> {
                 for (int i = 0; i < keyPositions.count(); i++) {
                     sendAsSeparateCommand("UNLINK", keyPositions.positionOf(i), 1);
@@ -267,60 +269,66 @@ final class CommandSender {
                     sendAsSeparateCommand("SET", keyPositions.positionOf(i), 2);
                 }
             }
-            default -> crossSlotCommand.run(currentCommand.words(), keyPositions);
+            default -> crossSlotCommand.run(currentCommand.copyAllArguments(), keyPositions);
         }
     }
 
     /// Sends some of the arguments as a separate command.
-    private void sendAsSeparateCommand(String name, int first, int count) {
-        var words = new byte[count + 1][];
-        words[0] = toArguments(name)[0];
-        for (int i = 0; i < count; i++) {
-            words[i + 1] = currentCommand.at(first + i).toBytes(Integer.MAX_VALUE);
+    private void sendAsSeparateCommand(String commandName, int keyArgumentIndex, int argumentCount) {
+        var words = new byte[argumentCount + 1][];
+        words[0] = toArguments(commandName)[0];
+        for (int i = 0; i < argumentCount; i++) {
+            words[i + 1] = currentCommand.at(keyArgumentIndex + i).toBytes(Integer.MAX_VALUE);
         }
-        masters.get(target.nodeIndexOf(currentCommand.at(first).slot())).send(words);
+        masterPipelines
+                .get(targetMasters.nodeIndexOf(
+                        currentCommand.at(keyArgumentIndex).slot()))
+                .send(words);
     }
 
     /// Sends the command without copying large arguments to the heap.
     private void sendCurrentCommand(Pipeline master) {
-        int largest = 0;
+        int largestArgumentIndex = 0;
         for (int i = 1; i < currentCommand.count(); i++) {
-            largest = currentCommand.requests.argumentLength(currentCommand.requestIndex, i)
-                            > currentCommand.requests.argumentLength(currentCommand.requestIndex, largest)
+            largestArgumentIndex = currentCommand.requests.argumentLength(currentCommand.requestIndex, i)
+                            > currentCommand.requests.argumentLength(currentCommand.requestIndex, largestArgumentIndex)
                     ? i
-                    : largest;
+                    : largestArgumentIndex;
         }
-        int length = currentCommand.requests.argumentLength(currentCommand.requestIndex, largest);
-        boolean isAdd = currentCommand.at(0).is("XADD");
-        if (length < STREAMED_ARGUMENT_BYTES_MIN || isAdd) {
-            var words = isAdd ? ProducerIds.removeIdmpOption(currentCommand.words()) : currentCommand.words();
+        int largestArgumentBytes =
+                currentCommand.requests.argumentLength(currentCommand.requestIndex, largestArgumentIndex);
+        boolean isXadd = currentCommand.at(0).is("XADD");
+        if (largestArgumentBytes < STREAMED_ARGUMENT_BYTES_MIN || isXadd) {
+            var words = isXadd
+                    ? ProducerIds.removeIdmpOption(currentCommand.copyAllArguments())
+                    : currentCommand.copyAllArguments();
             if (words.length > 0) {
                 master.send(words);
             }
             return;
         }
-        long address = currentCommand.requests.argumentAddress(currentCommand.requestIndex, largest);
+        long address = currentCommand.requests.argumentAddress(currentCommand.requestIndex, largestArgumentIndex);
         master.send(
-                copyArguments(0, largest),
-                length,
-                out -> writeFromNativeMemory(address, length, out),
-                copyArguments(largest + 1, currentCommand.count()));
+                copyArguments(0, largestArgumentIndex),
+                largestArgumentBytes,
+                out -> writeFromNativeMemory(address, largestArgumentBytes, out),
+                copyArguments(largestArgumentIndex + 1, currentCommand.count()));
     }
 
-    private List<byte[]> copyArguments(int from, int to) {
+    private List<byte[]> copyArguments(int startIndex, int endIndex) {
         var words = new ArrayList<byte[]>();
-        for (int i = from; i < to; i++) {
+        for (int i = startIndex; i < endIndex; i++) {
             words.add(currentCommand.at(i).toBytes(Integer.MAX_VALUE));
         }
         return words;
     }
 
     private static void writeFromNativeMemory(long address, int length, OutputStream out) throws IOException {
-        var part = new byte[COPY_BUFFER_BYTES];
-        for (int at = 0; at < length; at += COPY_BUFFER_BYTES) {
-            int size = Math.min(COPY_BUFFER_BYTES, length - at);
-            Memory.copy(address + at, part, 0, size);
-            out.write(part, 0, size);
+        var chunk = new byte[COPY_BUFFER_BYTES];
+        for (int offset = 0; offset < length; offset += COPY_BUFFER_BYTES) {
+            int chunkBytes = Math.min(COPY_BUFFER_BYTES, length - offset);
+            Memory.copy(address + offset, chunk, 0, chunkBytes);
+            out.write(chunk, 0, chunkBytes);
         }
     }
 }

@@ -21,80 +21,85 @@ import org.jspecify.annotations.Nullable;
 /// copied back.
 final class CrossSlotCommand {
     /// Room for the digits of any `int` and a terminating zero.
-    private static final int TAG_BYTES_MAX = 16;
+    private static final int HASH_TAG_BYTES_MAX = 16;
 
-    private final TargetMasters target;
-    private final List<Pipeline> masters;
+    private final TargetMasters targetMasters;
+    private final List<Pipeline> masterPipelines;
 
-    CrossSlotCommand(TargetMasters target, List<Pipeline> masters) {
-        this.target = target;
-        this.masters = masters;
+    CrossSlotCommand(TargetMasters targetMasters, List<Pipeline> masterPipelines) {
+        this.targetMasters = targetMasters;
+        this.masterPipelines = masterPipelines;
     }
 
     /// A key's temporary name in the slot where the command runs.
     private static final class Copy {
-        private final byte[] temporaryName;
-        private boolean isWritten;
+        private final byte[] temporaryKey;
+        private boolean isModifiedByCommand;
 
-        Copy(byte[] temporaryName) {
-            this.temporaryName = temporaryName;
+        Copy(byte[] temporaryKey) {
+            this.temporaryKey = temporaryKey;
         }
     }
 
-    /// @param positions indexes of the keys among the words
-    void run(byte[][] command, KeyPositions positions) {
-        masters.forEach(Pipeline::awaitReplies);
-        int destinationSlot = HashSlot.of(command[positions.positionOf(0)]);
-        var destinationMaster = masters.get(target.nodeIndexOf(destinationSlot));
-        Map<String, Copy> copies = new LinkedHashMap<>();
-        var moved = command.clone();
-        for (int i = 0; i < positions.count(); i++) {
-            var key = command[positions.positionOf(i)];
+    /// @param keyPositions indexes of the keys among the words
+    void run(byte[][] command, KeyPositions keyPositions) {
+        masterPipelines.forEach(Pipeline::awaitReplies);
+        int destinationSlot = HashSlot.of(command[keyPositions.positionOf(0)]);
+        var destinationMaster = masterPipelines.get(targetMasters.nodeIndexOf(destinationSlot));
+        Map<String, Copy> temporaryCopyByKey = new LinkedHashMap<>();
+        var rewrittenCommand = command.clone();
+        for (int i = 0; i < keyPositions.count(); i++) {
+            var key = command[keyPositions.positionOf(i)];
             if (HashSlot.of(key) == destinationSlot) {
                 continue;
             }
-            var copy = copies.get(Arrays.toString(key));
+            var copy = temporaryCopyByKey.get(Arrays.toString(key));
             if (copy == null) {
-                copy = new Copy(("{" + hashTagFor(destinationSlot) + "}:cluster-cli-import:" + copies.size())
-                        .getBytes(US_ASCII));
-                copies.put(Arrays.toString(key), copy);
-                copyKey(masterOf(key), key, destinationMaster, copy.temporaryName);
+                copy = new Copy(
+                        ("{" + hashTagFor(destinationSlot) + "}:cluster-cli-import:" + temporaryCopyByKey.size())
+                                .getBytes(US_ASCII));
+                temporaryCopyByKey.put(Arrays.toString(key), copy);
+                copyKey(masterOf(key), key, destinationMaster, copy.temporaryKey);
             }
-            copy.isWritten |= positions.accessOf(i).changesData();
-            moved[positions.positionOf(i)] = copy.temporaryName;
+            copy.isModifiedByCommand |= keyPositions.accessOf(i).changesData();
+            rewrittenCommand[keyPositions.positionOf(i)] = copy.temporaryKey;
         }
-        destinationMaster.send(moved);
-        for (int i = 0; i < positions.count(); i++) {
-            var key = command[positions.positionOf(i)];
-            var copy = copies.remove(Arrays.toString(key));
+        destinationMaster.send(rewrittenCommand);
+        for (int i = 0; i < keyPositions.count(); i++) {
+            var key = command[keyPositions.positionOf(i)];
+            var copy = temporaryCopyByKey.remove(Arrays.toString(key));
             if (copy != null) {
-                if (copy.isWritten) {
-                    copyKey(destinationMaster, copy.temporaryName, masterOf(key), key);
+                if (copy.isModifiedByCommand) {
+                    copyKey(destinationMaster, copy.temporaryKey, masterOf(key), key);
                 }
-                destinationMaster.send(toArguments("UNLINK", copy.temporaryName));
+                destinationMaster.send(toArguments("UNLINK", copy.temporaryKey));
             }
         }
     }
 
     private Pipeline masterOf(byte[] key) {
-        return masters.get(target.nodeIndexOf(HashSlot.of(key)));
+        return masterPipelines.get(targetMasters.nodeIndexOf(HashSlot.of(key)));
     }
 
     /// Copies a key with its expiry time. If the key does not exist, the destination key is deleted.
-    private static void copyKey(Pipeline from, byte[] name, Pipeline to, byte[] newName) {
-        if (!(callOrThrow(from, toArguments("DUMP", name)) instanceof byte[] value)) {
-            to.send(toArguments("UNLINK", newName));
+    private static void copyKey(
+            Pipeline sourceMaster, byte[] sourceKey, Pipeline destinationMaster, byte[] destinationKey) {
+        if (!(callOrThrow(sourceMaster, toArguments("DUMP", sourceKey)) instanceof byte[] dumpPayload)) {
+            destinationMaster.send(toArguments("UNLINK", destinationKey));
             return;
         }
-        var expiresAtMs = callOrThrow(from, toArguments("PEXPIRETIME", name)) instanceof Long at && at > 0 ? at : 0L;
-        to.send(toArguments("RESTORE", newName, expiresAtMs, value, "ABSTTL", "REPLACE"));
+        var expiresAtMs = callOrThrow(sourceMaster, toArguments("PEXPIRETIME", sourceKey)) instanceof Long expireTimeMs
+                        && expireTimeMs > 0
+                ? expireTimeMs
+                : 0L;
+        destinationMaster.send(toArguments("RESTORE", destinationKey, expiresAtMs, dumpPayload, "ABSTTL", "REPLACE"));
     }
 
-    private static @Nullable Object callOrThrow(Pipeline node, byte[][] words) {
-        var reply = node.call(words);
+    private static @Nullable Object callOrThrow(Pipeline pipeline, byte[][] words) {
+        var reply = pipeline.call(words);
         if (reply instanceof String error) {
             throw new OperatorException(
-                    node.address().displayText() + " refused " + new String(words[0], US_ASCII) + ": " + error);
+                    pipeline.address().displayText() + " refused " + new String(words[0], US_ASCII) + ": " + error);
         }
         return reply;
     }
@@ -102,11 +107,11 @@ final class CrossSlotCommand {
     /// A hash tag for the slot: the lowest number that hashes to that slot.
     static String hashTagFor(int slot) {
         try (var arena = Arena.ofConfined()) {
-            var digits = arena.allocate(TAG_BYTES_MAX);
+            var tagBuffer = arena.allocate(HASH_TAG_BYTES_MAX);
             for (int number = 0; ; number++) {
                 var tag = Integer.toString(number);
-                digits.setString(0, tag);
-                if (HashSlot.of(digits.address(), tag.length()) == slot) {
+                tagBuffer.setString(0, tag);
+                if (HashSlot.of(tagBuffer.address(), tag.length()) == slot) {
                     return tag;
                 }
             }

@@ -80,10 +80,10 @@ public final class ImportCommand implements Callable<Integer> {
     @Option(
             names = "--replace",
             description = "Accept a target that has keys, and replace those that the source has, too.")
-    private boolean replacesKeys;
+    private boolean replacesExistingKeys;
 
     @Option(names = "--compare", description = "Compare all keys with the source at the end.")
-    private boolean comparesKeys;
+    private boolean comparesAfterImport;
 
     @Option(
             names = "--work-dir",
@@ -102,7 +102,7 @@ public final class ImportCommand implements Callable<Integer> {
     private boolean isJson;
 
     @Mixin
-    private Credentials credentials = new Credentials();
+    private Credentials targetCredentials = new Credentials();
 
     private @Nullable SnapshotComparison comparison;
     private boolean hasCaughtUp;
@@ -116,10 +116,11 @@ public final class ImportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        long beganNs = System.nanoTime();
+        long startNs = System.nanoTime();
         var password =
                 sourceAddress.password() == null ? System.getenv("REDPOLL_SOURCE_AUTH") : sourceAddress.password();
-        var sourceCredentials = credentials.of(sourceAddress.user(), password, sourceAddress.isEncrypted());
+        var sourceCredentials =
+                targetCredentials.forOtherServer(sourceAddress.user(), password, sourceAddress.usesTls());
         var sources = Sources.discover(sourceAddress, sourceCredentials);
         var target = findTargetMasters();
         requireCompatible(sources, target);
@@ -127,20 +128,20 @@ public final class ImportCommand implements Callable<Integer> {
         try (var _ = new Cleanup(() -> createPrivateDirectory(directory), () -> deleteRecursively(directory))) {
             importOrExplainFailure(sources, sourceCredentials, target, directory);
         }
-        printReport((System.nanoTime() - beganNs) / 1_000_000);
+        printReport((System.nanoTime() - startNs) / 1_000_000);
         return wasEverythingImported() ? 0 : 1;
     }
 
     private TargetMasters findTargetMasters() {
-        var asked = ClusterOptions.nodeOrDefault(targetSeed);
-        try (var node = new ServerConnection(asked, credentials)) {
-            if ("1".equals(Sources.readInfoField(node, "cluster", "cluster_enabled"))) {
-                return TargetMasters.of(ClusterMasters.readSlotsByMaster(node));
+        var seedAddress = ClusterOptions.nodeOrDefault(targetSeed);
+        try (var connection = new ServerConnection(seedAddress, targetCredentials)) {
+            if ("1".equals(Sources.readInfoField(connection, "cluster", "cluster_enabled"))) {
+                return TargetMasters.of(ClusterMasters.readSlotsByMaster(connection));
             }
-            if (!"master".equals(Sources.readInfoField(node, "replication", "role"))) {
-                throw new OperatorException(asked.displayText() + " is a replica: name its master");
+            if (!"master".equals(Sources.readInfoField(connection, "replication", "role"))) {
+                throw new OperatorException(seedAddress.displayText() + " is a replica: name its master");
             }
-            return TargetMasters.of(asked);
+            return TargetMasters.of(seedAddress);
         }
     }
 
@@ -150,7 +151,7 @@ public final class ImportCommand implements Callable<Integer> {
             if (sources.slotsByMaster().containsKey(node)) {
                 throw new OperatorException(node.displayText() + " is both the source and the target");
             }
-            try (var client = new ServerConnection(node, credentials)) {
+            try (var client = new ServerConnection(node, targetCredentials)) {
                 targetKeyCount += String.valueOf(client.call(List.of("INFO", "keyspace")))
                         .lines()
                         .filter(line -> line.matches("db[0-9]+:keys=[0-9]+,.*"))
@@ -159,7 +160,7 @@ public final class ImportCommand implements Callable<Integer> {
             }
         }
         targetHadKeys = targetKeyCount > 0;
-        if (targetHadKeys && !replacesKeys) {
+        if (targetHadKeys && !replacesExistingKeys) {
             throw new OperatorException("the target is not empty: it holds %s keys. Use --replace to overwrite the keys"
                             .formatted(Terminal.formatNumber(targetKeyCount))
                     + " that the source has, too");
@@ -215,18 +216,18 @@ public final class ImportCommand implements Callable<Integer> {
                         new SourceLink(source.getKey(), sourceCredentials, newServerDirectory(directory)),
                         source.getValue(),
                         target,
-                        credentials,
+                        targetCredentials,
                         skippedData,
                         copiedKeyCount));
             }
             if (followsWrites) {
-                try (var mode = new ImportMode(target, credentials)) {
-                    mode.enable();
+                try (var importMode = new ImportMode(target, targetCredentials)) {
+                    importMode.enable();
                     copySnapshots(imports).forEach(ImportCommand::deleteRecursively);
                     followUntilCutover(imports);
                 }
                 requireSameSourceLayout(sources, sourceCredentials);
-                if (comparesKeys) {
+                if (comparesAfterImport) {
                     compareWithSource(
                             sources,
                             () -> downloadSourceSnapshots(sources, sourceCredentials, directory),
@@ -236,10 +237,10 @@ public final class ImportCommand implements Callable<Integer> {
                     announceCutover();
                 }
             } else {
-                var files = copySnapshots(imports);
+                var snapshotFiles = copySnapshots(imports);
                 requireSameSourceLayout(sources, sourceCredentials);
-                if (comparesKeys) {
-                    compareWithSource(sources, () -> files, target, directory);
+                if (comparesAfterImport) {
+                    compareWithSource(sources, () -> snapshotFiles, target, directory);
                 }
             }
         } finally {
@@ -248,7 +249,7 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void announceCutover() {
-        printLine(
+        printLineUnlessJson(
                 skippedData.isEmpty()
                         ? CUTOVER_MESSAGE
                         : "The last writes have arrived, but some data was not imported.");
@@ -279,18 +280,19 @@ public final class ImportCommand implements Callable<Integer> {
 
     /// Compares the target, as it is at the start of this method, with RDB files of the source.
     ///
-    /// @param files supplies a file for each master of the source, in the order of the masters
-    private void compareWithSource(Sources sources, Supplier<List<Path>> files, TargetMasters target, Path directory) {
-        try (var snapshots = new Snapshots(target.nodes(), credentials, directory)) {
+    /// @param sourceSnapshotFiles supplies a file for each master of the source, in the order of the masters
+    private void compareWithSource(
+            Sources sources, Supplier<List<Path>> sourceSnapshotFiles, TargetMasters target, Path directory) {
+        try (var targetSnapshots = new Snapshots(target.nodes(), targetCredentials, directory)) {
             if (followsWrites) {
                 announceCutover();
             }
             comparison = new SnapshotComparison(
-                    files.get(),
+                    sourceSnapshotFiles.get(),
                     List.copyOf(sources.slotsByMaster().values()),
-                    snapshots.receiveFiles(),
+                    targetSnapshots.receiveFiles(),
                     target.isCluster(),
-                    replacesKeys,
+                    replacesExistingKeys,
                     System.currentTimeMillis());
         }
         showProgress("comparing");
@@ -335,27 +337,27 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void followUntilCutover(List<SourceImport> imports) {
-        var isFinished = new AtomicBoolean();
-        Runnable end = () -> {
-            if (!isFinished.compareAndSet(false, true)) {
+        var isCutoverRequested = new AtomicBoolean();
+        Runnable requestCutover = () -> {
+            if (!isCutoverRequested.compareAndSet(false, true)) {
                 Runtime.getRuntime().exit(CommandLine.ExitCode.SOFTWARE);
             }
             try {
                 imports.forEach(SourceImport::endAtCurrentOffset);
             } catch (OperatorException e) {
                 terminal.printError(e.getMessage() + ". Try again");
-                isFinished.set(false);
+                isCutoverRequested.set(false);
             }
         };
-        Signals.registerHandler("INT", end);
+        Signals.registerHandler("INT", requestCutover);
         Thread.ofPlatform().daemon().name("enter").start(() -> {
-            while (!isFinished.get() && terminal.awaitEnter()) {
-                if (!isFinished.get()) {
-                    end.run();
+            while (!isCutoverRequested.get() && terminal.awaitEnter()) {
+                if (!isCutoverRequested.get()) {
+                    requestCutover.run();
                 }
             }
         });
-        printLine("The copy is complete and follows the source.");
+        printLineUnlessJson("The copy is complete and follows the source.");
         try (var tasks = new Tasks<Boolean>()) {
             for (var source : imports) {
                 tasks.submit(() -> {
@@ -363,21 +365,23 @@ public final class ImportCommand implements Callable<Integer> {
                     return true;
                 });
             }
-            tasks.awaitAll(() -> showLag(imports, isFinished.get()));
+            tasks.awaitAll(() -> showLag(imports, isCutoverRequested.get()));
         }
     }
 
     /// Asks for the cutover only after the writes from the time of the copy are applied, so that it is short.
-    private void showLag(List<SourceImport> imports, boolean isFinished) {
-        var lags = imports.stream().mapToLong(SourceImport::lagBytes).summaryStatistics();
-        if (!hasCaughtUp && !isFinished && lags.getMax() <= CAUGHT_UP_LAG_BYTES_MAX) {
+    private void showLag(List<SourceImport> imports, boolean isCutoverRequested) {
+        var lagByteStatistics =
+                imports.stream().mapToLong(SourceImport::lagBytes).summaryStatistics();
+        if (!hasCaughtUp && !isCutoverRequested && lagByteStatistics.getMax() <= CAUGHT_UP_LAG_BYTES_MAX) {
             hasCaughtUp = true;
-            printLine("The target has caught up. Stop the writes of the source's clients, then press Enter.");
+            printLineUnlessJson("The target has caught up. Stop the writes of the source's clients, then press Enter.");
         }
-        showProgress("%s bytes of commands behind the source".formatted(Terminal.formatNumber(lags.getSum())));
+        showProgress(
+                "%s bytes of commands behind the source".formatted(Terminal.formatNumber(lagByteStatistics.getSum())));
     }
 
-    private void printLine(String line) {
+    private void printLineUnlessJson(String line) {
         if (!isJson) {
             terminal.printLine(line);
         }
@@ -393,21 +397,21 @@ public final class ImportCommand implements Callable<Integer> {
         return skippedData.isEmpty() && (comparison == null || comparison.differentKeyCount() == 0);
     }
 
-    private void printReport(long milliseconds) {
+    private void printReport(long elapsedMs) {
         if (isJson) {
-            var json = Json.newObject().put("keys", copiedKeyCount.get()).put("milliseconds", milliseconds);
-            var kinds = json.putObject("leftOut");
-            skippedData.countsByKind().forEach((kind, count) -> kinds.put(kind, count.sum()));
+            var json = Json.newObject().put("keys", copiedKeyCount.get()).put("milliseconds", elapsedMs);
+            var skippedCountsJson = json.putObject("leftOut");
+            skippedData.skippedCountByCategory().forEach((kind, count) -> skippedCountsJson.put(kind, count.sum()));
             if (comparison != null) {
                 json.put("compared", comparison.comparedKeyCount()).put("different", comparison.differentKeyCount());
-                var lines = json.putArray("differences");
-                comparison.differenceLines().forEach(lines::add);
+                var differencesJson = json.putArray("differences");
+                comparison.differenceLines().forEach(differencesJson::add);
             }
             Json.print(terminal, json);
             return;
         }
         skippedData
-                .countsByKind()
+                .skippedCountByCategory()
                 .forEach((kind, count) ->
                         terminal.printError("not imported: %s %s".formatted(Terminal.formatNumber(count.sum()), kind)));
         if (comparison != null) {
@@ -421,6 +425,6 @@ public final class ImportCommand implements Callable<Integer> {
                 .formatted(
                         wasEverythingImported() ? terminal.styled(Style.GOOD, "[OK]") : "Incomplete:",
                         Terminal.formatNumber(copiedKeyCount.get()),
-                        milliseconds / 1e3));
+                        elapsedMs / 1e3));
     }
 }

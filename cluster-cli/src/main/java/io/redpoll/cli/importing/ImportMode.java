@@ -14,18 +14,18 @@ import java.util.List;
 /// minutes later, when the key has already expired there. The target would have removed the key. In import mode, a key
 /// is removed only when the source says so.
 final class ImportMode implements AutoCloseable {
-    private final TargetMasters target;
+    private final TargetMasters targetMasters;
     private final Credentials credentials;
-    private final Thread shutdownHook = new Thread(this::disable);
+    private final Thread disableOnShutdownHook = new Thread(this::disable);
 
-    ImportMode(TargetMasters target, Credentials credentials) {
-        this.target = target;
+    ImportMode(TargetMasters targetMasters, Credentials credentials) {
+        this.targetMasters = targetMasters;
         this.credentials = credentials;
     }
 
     void enable() {
-        Runtime.getRuntime().addShutdownHook(shutdownHook);
-        target.nodes().forEach(node -> setImportMode(node, "yes"));
+        Runtime.getRuntime().addShutdownHook(disableOnShutdownHook);
+        targetMasters.nodes().forEach(node -> setImportMode(node, "yes"));
     }
 
     /// Marks these connections as carrying the commands of the source (CLIENT IMPORT-SOURCE).
@@ -33,9 +33,9 @@ final class ImportMode implements AutoCloseable {
         connections.forEach(connection -> connection.send(Pipeline.toArguments("CLIENT", "IMPORT-SOURCE", "ON")));
     }
 
-    private void setImportMode(HostAndPort node, String value) {
+    private void setImportMode(HostAndPort node, String yesOrNo) {
         try (var client = new ServerConnection(node, credentials)) {
-            var reply = client.call(List.of("CONFIG", "SET", "import-mode", value));
+            var reply = client.call(List.of("CONFIG", "SET", "import-mode", yesOrNo));
             if (!"OK".equals(reply)) {
                 throw new OperatorException(node.displayText() + " refused CONFIG SET import-mode: " + reply);
             }
@@ -43,7 +43,7 @@ final class ImportMode implements AutoCloseable {
     }
 
     private void disable() {
-        for (var node : target.nodes()) {
+        for (var node : targetMasters.nodes()) {
             try {
                 setImportMode(node, "no");
             } catch (OperatorException e) {
@@ -56,7 +56,7 @@ final class ImportMode implements AutoCloseable {
     @Override
     public void close() {
         try {
-            Runtime.getRuntime().removeShutdownHook(shutdownHook);
+            Runtime.getRuntime().removeShutdownHook(disableOnShutdownHook);
             disable();
         } catch (IllegalStateException alreadyExiting) {
             // The shutdown hook ends the import mode.

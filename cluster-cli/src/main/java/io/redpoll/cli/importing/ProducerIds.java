@@ -17,21 +17,25 @@ final class ProducerIds {
     /// @param xaddWords the words of an XADD
     /// @return the command without the option; an empty array if the entry is a duplicate
     static byte[][] removeIdmpOption(byte[][] xaddWords) {
-        int at = 2;
-        while (at < xaddWords.length) {
-            switch (optionName(xaddWords[at])) {
-                case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> at++;
-                case "LIMIT" -> at += 2;
+        int argumentIndex = 2;
+        while (argumentIndex < xaddWords.length) {
+            switch (optionName(xaddWords[argumentIndex])) {
+                case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> argumentIndex++;
+                case "LIMIT" -> argumentIndex += 2;
                 case "MAXLEN", "MINID" ->
-                    at += at + 1 < xaddWords.length
-                                    && optionName(xaddWords[at + 1]).matches("[=~]")
+                    argumentIndex += argumentIndex + 1 < xaddWords.length
+                                    && optionName(xaddWords[argumentIndex + 1]).matches("[=~]")
                             ? 3
                             : 2;
                 case "IDMP" -> {
-                    return isDuplicateEntry(xaddWords, at + 3) ? new byte[0][] : withoutWords(xaddWords, at, 3);
+                    return isDuplicateEntry(xaddWords, argumentIndex + 3)
+                            ? new byte[0][]
+                            : withoutWords(xaddWords, argumentIndex, 3);
                 }
                 case "IDMPAUTO" -> {
-                    return isDuplicateEntry(xaddWords, at + 2) ? new byte[0][] : withoutWords(xaddWords, at, 2);
+                    return isDuplicateEntry(xaddWords, argumentIndex + 2)
+                            ? new byte[0][]
+                            : withoutWords(xaddWords, argumentIndex, 2);
                 }
                 default -> {
                     return xaddWords; // the entry's id, after which its fields follow
@@ -41,19 +45,19 @@ final class ProducerIds {
         return xaddWords;
     }
 
-    private static boolean isDuplicateEntry(byte[][] xaddWords, int from) {
-        int at = from;
-        while (at < xaddWords.length) {
-            switch (optionName(xaddWords[at])) {
-                case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> at++;
-                case "LIMIT" -> at += 2;
+    private static boolean isDuplicateEntry(byte[][] xaddWords, int firstOptionIndex) {
+        int argumentIndex = firstOptionIndex;
+        while (argumentIndex < xaddWords.length) {
+            switch (optionName(xaddWords[argumentIndex])) {
+                case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> argumentIndex++;
+                case "LIMIT" -> argumentIndex += 2;
                 case "MAXLEN", "MINID" ->
-                    at += at + 1 < xaddWords.length
-                                    && optionName(xaddWords[at + 1]).matches("[=~]")
+                    argumentIndex += argumentIndex + 1 < xaddWords.length
+                                    && optionName(xaddWords[argumentIndex + 1]).matches("[=~]")
                             ? 3
                             : 2;
                 default -> {
-                    return optionName(xaddWords[at]).equals("*");
+                    return optionName(xaddWords[argumentIndex]).equals("*");
                 }
             }
         }
@@ -64,10 +68,10 @@ final class ProducerIds {
         return word.length > 16 ? "" : new String(word, US_ASCII).toUpperCase(Locale.ROOT);
     }
 
-    private static byte[][] withoutWords(byte[][] words, int first, int count) {
+    private static byte[][] withoutWords(byte[][] words, int firstRemovedIndex, int removedCount) {
         return Stream.concat(
-                        Arrays.stream(words, 0, first),
-                        Arrays.stream(words, Math.min(words.length, first + count), words.length))
+                        Arrays.stream(words, 0, firstRemovedIndex),
+                        Arrays.stream(words, Math.min(words.length, firstRemovedIndex + removedCount), words.length))
                 .toArray(byte[][]::new);
     }
 }

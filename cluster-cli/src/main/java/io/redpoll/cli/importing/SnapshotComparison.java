@@ -22,44 +22,44 @@ final class SnapshotComparison {
     private static final int KEYS_PER_PASS = 1 << 21;
 
     /// The bits of a key's hash from this bit upwards select the pass; the low bits select the position in the table.
-    private static final int PASS_HASH_SHIFT = 40;
+    private static final int PASS_SELECTOR_HASH_SHIFT = 40;
 
     private static final int DIFFERENCE_LINES_MAX = 100;
     private static final int SHOWN_KEY_LENGTH_MAX = 80;
 
     private final List<Path> sourceFiles;
-    private final List<BitSet> sourceSlots;
+    private final List<BitSet> slotsPerSourceFile;
     private final List<Path> targetFiles;
-    private final boolean isCluster;
+    private final boolean isTargetCluster;
     private final boolean allowsExtraTargetKeys;
-    private final long nowMs;
+    private final long expiryCutoffMs;
     private final List<String> differenceLines = new ArrayList<>();
     private long comparedKeyCount;
     private long differentKeyCount;
 
     // The table of one pass.
-    private long[] keyHashes = {};
-    private long[] valueDigests = {};
-    private long[] expiries = {};
-    private final BitSet foundInSource = new BitSet();
+    private long[] targetKeyHashes = {};
+    private long[] targetValueDigests = {};
+    private long[] targetExpiryTimesMs = {};
+    private final BitSet tableIndexesFoundInSource = new BitSet();
 
-    /// @param sourceSlots for each file of the source, its slots; keys in other slots are ignored
-    /// @param isCluster whether the target is a cluster, which has only database 0
+    /// @param slotsPerSourceFile for each file of the source, its slots; keys in other slots are ignored
+    /// @param isTargetCluster whether the target is a cluster, which has only database 0
     /// @param allowsExtraTargetKeys whether the target may have keys that the source does not have
-    /// @param nowMs keys that have expired by then are ignored
+    /// @param expiryCutoffMs keys that have expired by then are ignored
     SnapshotComparison(
             List<Path> sourceFiles,
-            List<BitSet> sourceSlots,
+            List<BitSet> slotsPerSourceFile,
             List<Path> targetFiles,
-            boolean isCluster,
+            boolean isTargetCluster,
             boolean allowsExtraTargetKeys,
-            long nowMs) {
+            long expiryCutoffMs) {
         this.sourceFiles = sourceFiles;
-        this.sourceSlots = sourceSlots;
+        this.slotsPerSourceFile = slotsPerSourceFile;
         this.targetFiles = targetFiles;
-        this.isCluster = isCluster;
+        this.isTargetCluster = isTargetCluster;
         this.allowsExtraTargetKeys = allowsExtraTargetKeys;
-        this.nowMs = nowMs;
+        this.expiryCutoffMs = expiryCutoffMs;
     }
 
     /// Number of keys of the source that were compared.
@@ -79,35 +79,35 @@ final class SnapshotComparison {
 
     /// @throws OperatorException if a file cannot be read
     void compareAll() {
-        var count = new long[1];
-        readEntries(targetFiles, entry -> count[0]++);
-        int passes = (int) Math.ceilDiv(count[0] + 1, KEYS_PER_PASS);
-        int tableSize = Integer.highestOneBit((int) Math.min(count[0], KEYS_PER_PASS) + 1) * 4;
-        keyHashes = new long[tableSize];
-        valueDigests = new long[tableSize];
-        expiries = new long[tableSize];
-        for (int pass = 0; pass < passes; pass++) {
-            comparePass(pass, passes);
+        var targetKeyCount = new long[1];
+        readEntries(targetFiles, entry -> targetKeyCount[0]++);
+        int passCount = (int) Math.ceilDiv(targetKeyCount[0] + 1, KEYS_PER_PASS);
+        int tableSize = Integer.highestOneBit((int) Math.min(targetKeyCount[0], KEYS_PER_PASS) + 1) * 4;
+        targetKeyHashes = new long[tableSize];
+        targetValueDigests = new long[tableSize];
+        targetExpiryTimesMs = new long[tableSize];
+        for (int pass = 0; pass < passCount; pass++) {
+            comparePass(pass, passCount);
         }
     }
 
-    private void comparePass(int pass, int passes) {
-        Arrays.fill(keyHashes, 0);
-        foundInSource.clear();
-        var entries = new int[1];
-        readEntriesOfPass(targetFiles, pass, passes, entry -> {
-            if (++entries[0] > keyHashes.length / 4 * 3) {
+    private void comparePass(int passIndex, int passCount) {
+        Arrays.fill(targetKeyHashes, 0);
+        tableIndexesFoundInSource.clear();
+        var tableEntryCount = new int[1];
+        readEntriesOfPass(targetFiles, passIndex, passCount, entry -> {
+            if (++tableEntryCount[0] > targetKeyHashes.length / 4 * 3) {
                 throw new OperatorException("the keys cannot be compared: too many have similar hashes");
             }
-            int place = tableIndex(entry);
-            keyHashes[place] = keyHash(entry);
-            valueDigests[place] = valueDigest(entry);
-            expiries[place] = entry.expiresAtMs();
+            int tableIndex = findTableIndex(entry);
+            targetKeyHashes[tableIndex] = keyHash(entry);
+            targetValueDigests[tableIndex] = valueDigest(entry);
+            targetExpiryTimesMs[tableIndex] = entry.expiresAtMs();
         });
         for (int i = 0; i < sourceFiles.size(); i++) {
-            var own = sourceSlots.get(i);
-            readEntriesOfPass(List.of(sourceFiles.get(i)), pass, passes, entry -> {
-                if (own.get(entry.slot())) {
+            var ownedSlots = slotsPerSourceFile.get(i);
+            readEntriesOfPass(List.of(sourceFiles.get(i)), passIndex, passCount, entry -> {
+                if (ownedSlots.get(entry.slot())) {
                     compareEntry(entry);
                 }
             });
@@ -115,38 +115,38 @@ final class SnapshotComparison {
         if (allowsExtraTargetKeys) {
             return;
         }
-        readEntriesOfPass(targetFiles, pass, passes, entry -> {
-            if (!foundInSource.get(tableIndex(entry))) {
+        readEntriesOfPass(targetFiles, passIndex, passCount, entry -> {
+            if (!tableIndexesFoundInSource.get(findTableIndex(entry))) {
                 addDifference("only in the target", entry);
             }
         });
     }
 
     private void compareEntry(RdbFile.Entry entry) {
-        if (isCluster && entry.database() != 0) {
+        if (isTargetCluster && entry.database() != 0) {
             return; // the import has already reported these keys as not copied
         }
         comparedKeyCount++;
-        int place = tableIndex(entry);
-        if (keyHashes[place] == 0) {
+        int tableIndex = findTableIndex(entry);
+        if (targetKeyHashes[tableIndex] == 0) {
             addDifference("missing in the target", entry);
             return;
         }
-        foundInSource.set(place);
-        if (valueDigests[place] != valueDigest(entry)) {
+        tableIndexesFoundInSource.set(tableIndex);
+        if (targetValueDigests[tableIndex] != valueDigest(entry)) {
             addDifference("another value", entry);
-        } else if (expiries[place] != entry.expiresAtMs()) {
+        } else if (targetExpiryTimesMs[tableIndex] != entry.expiresAtMs()) {
             addDifference("another expiry", entry);
         }
     }
 
-    private void addDifference(String what, RdbFile.Entry entry) {
+    private void addDifference(String differenceKind, RdbFile.Entry entry) {
         differentKeyCount++;
         if (differenceLines.size() < DIFFERENCE_LINES_MAX) {
             var key = new String(entry.key(), UTF_8).replaceAll("\\p{Cntrl}", "?");
             differenceLines.add("%s: %s%s"
                     .formatted(
-                            what,
+                            differenceKind,
                             key.substring(0, Math.min(key.length(), SHOWN_KEY_LENGTH_MAX)),
                             entry.database() == 0 ? "" : " (database " + entry.database() + ")"));
         }
@@ -167,19 +167,19 @@ final class SnapshotComparison {
     }
 
     /// The index of the key or, if it is missing, of a free entry for it.
-    private int tableIndex(RdbFile.Entry entry) {
+    private int findTableIndex(RdbFile.Entry entry) {
         long hash = keyHash(entry);
-        int place = (int) (hash ^ (hash >>> 32)) & (keyHashes.length - 1);
-        while (keyHashes[place] != 0 && keyHashes[place] != hash) {
-            place = (place + 1) & (keyHashes.length - 1);
+        int probeIndex = (int) (hash ^ (hash >>> 32)) & (targetKeyHashes.length - 1);
+        while (targetKeyHashes[probeIndex] != 0 && targetKeyHashes[probeIndex] != hash) {
+            probeIndex = (probeIndex + 1) & (targetKeyHashes.length - 1);
         }
-        return place;
+        return probeIndex;
     }
 
-    private void readEntriesOfPass(List<Path> files, int pass, int passes, Consumer<RdbFile.Entry> consumer) {
+    private void readEntriesOfPass(List<Path> files, int passIndex, int passCount, Consumer<RdbFile.Entry> consumer) {
         readEntries(files, entry -> {
-            boolean hasExpired = entry.expiresAtMs() > 0 && entry.expiresAtMs() <= nowMs;
-            if ((entry.keyHash() >>> PASS_HASH_SHIFT) % passes == pass && !hasExpired) {
+            boolean hasExpired = entry.expiresAtMs() > 0 && entry.expiresAtMs() <= expiryCutoffMs;
+            if ((entry.keyHash() >>> PASS_SELECTOR_HASH_SHIFT) % passCount == passIndex && !hasExpired) {
                 consumer.accept(entry);
             }
         });
@@ -190,7 +190,7 @@ final class SnapshotComparison {
             try (var file = new RdbFile(path)) {
                 file.read(new RdbFile.Visitor() {
                     @Override
-                    public void onLibrary(byte[] text) {}
+                    public void onFunctionLibrary(byte[] text) {}
 
                     @Override
                     public void onEntry(RdbFile.Entry entry) {
@@ -198,7 +198,7 @@ final class SnapshotComparison {
                     }
 
                     @Override
-                    public boolean skipsModuleData(String type) {
+                    public boolean maySkipModuleData(String type) {
                         return true; // the import has already reported this data as not copied
                     }
                 });

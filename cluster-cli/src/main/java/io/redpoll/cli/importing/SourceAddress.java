@@ -10,15 +10,15 @@ import picocli.CommandLine.TypeConversionException;
 
 /// The server from which data is imported: `redis://[user[:password]@]host[:port][/name]`, or `rediss://` for TLS.
 ///
-/// @param isEncrypted whether it uses TLS
-/// @param masterName the name of the master, if the server is a sentinel; may be empty if the sentinel monitors only
-///     one master
+/// @param usesTls whether it uses TLS
+/// @param sentinelMasterName the name of the master, if the server is a sentinel; may be empty if the sentinel
+///     monitors only one master
 public record SourceAddress(
         HostAndPort address,
         @Nullable String user,
         @Nullable String password,
-        boolean isEncrypted,
-        String masterName) {
+        boolean usesTls,
+        String sentinelMasterName) {
     private static final String PLAIN_SCHEME = "redis://";
     private static final String TLS_SCHEME = "rediss://";
     private static final int DEFAULT_PORT = 6379;
@@ -28,30 +28,33 @@ public record SourceAddress(
     ///
     /// @throws TypeConversionException which picocli reports as wrong usage
     public static SourceAddress parse(String text) {
-        boolean isEncrypted = text.startsWith(TLS_SCHEME);
-        if (!isEncrypted && !text.startsWith(PLAIN_SCHEME)) {
+        boolean usesTls = text.startsWith(TLS_SCHEME);
+        if (!usesTls && !text.startsWith(PLAIN_SCHEME)) {
             throw new TypeConversionException("'" + text + "' does not begin with redis:// or rediss://");
         }
-        var rest = text.substring((isEncrypted ? TLS_SCHEME : PLAIN_SCHEME).length());
-        int slash = rest.indexOf('/', Math.max(0, rest.lastIndexOf('@')));
-        var name = slash < 0 ? "" : percentDecode(rest.substring(slash + 1));
-        rest = slash < 0 ? rest : rest.substring(0, slash);
-        int at = rest.lastIndexOf('@');
+        var afterScheme = text.substring((usesTls ? TLS_SCHEME : PLAIN_SCHEME).length());
+        int slashIndex = afterScheme.indexOf('/', Math.max(0, afterScheme.lastIndexOf('@')));
+        var masterName = slashIndex < 0 ? "" : percentDecode(afterScheme.substring(slashIndex + 1));
+        afterScheme = slashIndex < 0 ? afterScheme : afterScheme.substring(0, slashIndex);
+        int atSignIndex = afterScheme.lastIndexOf('@');
         String user = null;
         String password = null;
-        if (at >= 0) {
-            int colon = rest.indexOf(':');
-            user = percentDecode(rest.substring(0, colon < 0 || colon > at ? at : colon));
-            password = colon < 0 || colon > at ? null : percentDecode(rest.substring(colon + 1, at));
+        if (atSignIndex >= 0) {
+            int colonIndex = afterScheme.indexOf(':');
+            user = percentDecode(
+                    afterScheme.substring(0, colonIndex < 0 || colonIndex > atSignIndex ? atSignIndex : colonIndex));
+            password = colonIndex < 0 || colonIndex > atSignIndex
+                    ? null
+                    : percentDecode(afterScheme.substring(colonIndex + 1, atSignIndex));
         }
-        var host = rest.substring(at + 1);
-        boolean hasPort = host.lastIndexOf(':') > host.lastIndexOf(']');
+        var hostWithOptionalPort = afterScheme.substring(atSignIndex + 1);
+        boolean hasPort = hostWithOptionalPort.lastIndexOf(':') > hostWithOptionalPort.lastIndexOf(']');
         return new SourceAddress(
-                AddressParser.parse(hasPort ? host : host + ":" + DEFAULT_PORT),
+                AddressParser.parse(hasPort ? hostWithOptionalPort : hostWithOptionalPort + ":" + DEFAULT_PORT),
                 user == null || user.isEmpty() ? null : user,
                 password,
-                isEncrypted,
-                name);
+                usesTls,
+                masterName);
     }
 
     private static String percentDecode(String text) {

@@ -16,30 +16,30 @@ import org.jspecify.annotations.Nullable;
 
 /// Copies the data of one master of the source to the target: an RDB file, then the commands after it.
 final class SourceImport implements AutoCloseable {
-    private static final int CONNECTION_COUNT = 4;
+    private static final int PARALLEL_SENDER_COUNT = 4;
 
-    private final SourceLink link;
-    private final BitSet slots;
-    private final TargetMasters target;
-    private final Credentials credentials;
+    private final SourceLink sourceLink;
+    private final BitSet sourceSlots;
+    private final TargetMasters targetMasters;
+    private final Credentials targetCredentials;
     private final SkippedData skippedData;
     private final AtomicLong sentKeyCount;
-    private volatile long endOffset = Long.MAX_VALUE;
+    private volatile long cutoverOffset = Long.MAX_VALUE;
     private volatile @Nullable CommandReplay commandReplay;
 
-    /// @param slots the slots of the master; its keys in other slots are ignored
+    /// @param sourceSlots the slots of the master; its keys in other slots are ignored
     /// @param sentKeyCount counts the keys that were sent
     SourceImport(
-            SourceLink link,
-            BitSet slots,
-            TargetMasters target,
-            Credentials credentials,
+            SourceLink sourceLink,
+            BitSet sourceSlots,
+            TargetMasters targetMasters,
+            Credentials targetCredentials,
             SkippedData skippedData,
             AtomicLong sentKeyCount) {
-        this.link = link;
-        this.slots = slots;
-        this.target = target;
-        this.credentials = credentials;
+        this.sourceLink = sourceLink;
+        this.sourceSlots = sourceSlots;
+        this.targetMasters = targetMasters;
+        this.targetCredentials = targetCredentials;
         this.skippedData = skippedData;
         this.sentKeyCount = sentKeyCount;
     }
@@ -48,39 +48,39 @@ final class SourceImport implements AutoCloseable {
     ///
     /// @return the RDB file with that data
     Path copySnapshot(boolean followsWrites) {
-        link.requestSnapshot();
-        var file = link.receiveSnapshot();
+        sourceLink.requestSnapshot();
+        var snapshotFile = sourceLink.receiveSnapshot();
         if (followsWrites) {
-            link.startReceivingCommands();
+            sourceLink.startReceivingCommands();
         }
         try (var tasks = new Tasks<Boolean>()) {
-            for (int i = 0; i < CONNECTION_COUNT; i++) {
-                int part = i;
+            for (int i = 0; i < PARALLEL_SENDER_COUNT; i++) {
+                int partIndex = i;
                 tasks.submit(() -> {
-                    sendSnapshotPart(file, part, followsWrites);
+                    sendSnapshotPart(snapshotFile, partIndex, followsWrites);
                     return true;
                 });
             }
             tasks.awaitAll(() -> {});
         }
-        return file;
+        return snapshotFile;
     }
 
     /// Each connection reads the whole file and sends the keys of every fourth slot.
-    private void sendSnapshotPart(Path path, int part, boolean followsWrites) {
+    private void sendSnapshotPart(Path path, int partIndex, boolean followsWrites) {
         var connections = connectToTarget(followsWrites);
-        try (var sender = new KeySender(target, connections, sentKeyCount);
+        try (var sender = new KeySender(targetMasters, connections, sentKeyCount);
                 var file = new RdbFile(path)) {
-            file.read(new Part(sender, part));
+            file.read(new Part(sender, partIndex));
             sender.flush();
         } catch (IOException e) {
             throw new OperatorException(
-                    "cannot read the RDB file of " + link.master().displayText() + ": " + e.getMessage());
+                    "cannot read the RDB file of " + sourceLink.masterAddress().displayText() + ": " + e.getMessage());
         }
     }
 
     private List<Pipeline> connectToTarget(boolean followsWrites) {
-        var connections = target.openPipelines(credentials, this::onTargetError);
+        var connections = targetMasters.openPipelines(targetCredentials, this::onTargetError);
         if (followsWrites) {
             ImportMode.markAsImportSource(connections);
         }
@@ -92,10 +92,10 @@ final class SourceImport implements AutoCloseable {
     /// @param targetHadKeys whether the target had keys before the import
     void replayCommands(boolean targetHadKeys) {
         var connections = connectToTarget(true);
-        try (var commands =
-                new CommandReplay(link, new CommandSender(target, connections, slots, skippedData, targetHadKeys))) {
-            commandReplay = commands;
-            commands.replayUntil(() -> endOffset);
+        try (var replay = new CommandReplay(
+                sourceLink, new CommandSender(targetMasters, connections, sourceSlots, skippedData, targetHadKeys))) {
+            commandReplay = replay;
+            replay.replayUntil(() -> cutoverOffset);
         } finally {
             connections.forEach(Pipeline::close);
         }
@@ -103,17 +103,18 @@ final class SourceImport implements AutoCloseable {
 
     /// Called when clients no longer write: [#replayCommands(boolean)] then ends at the master's current offset.
     void endAtCurrentOffset() {
-        endOffset = readSourceOffset();
+        cutoverOffset = readSourceOffset();
     }
 
     /// How many bytes of commands the target has not run yet.
     long lagBytes() {
-        var commands = commandReplay;
-        return Math.max(0, readSourceOffset() - (commands == null ? link.snapshotOffset() : commands.appliedOffset()));
+        var replay = commandReplay;
+        return Math.max(
+                0, readSourceOffset() - (replay == null ? sourceLink.snapshotOffset() : replay.appliedOffset()));
     }
 
     private long readSourceOffset() {
-        return link.readMasterOffset();
+        return sourceLink.readMasterOffset();
     }
 
     private void onTargetError(String command, String error) {
@@ -130,7 +131,7 @@ final class SourceImport implements AutoCloseable {
                     "TRYAGAIN" -> throw new OperatorException("the target refused " + command + ": " + error);
             default -> {
                 if (!error.equals("ERR Library not found")) { // another master of the source has already removed it
-                    skippedData.add(command + " commands that the target refused: " + error);
+                    skippedData.countSkipped(command + " commands that the target refused: " + error);
                 }
             }
         }
@@ -138,7 +139,7 @@ final class SourceImport implements AutoCloseable {
 
     @Override
     public void close() {
-        link.close();
+        sourceLink.close();
     }
 
     /// Sends the keys of some of the slots. Part 0 also handles everything in the file that is not a key.
@@ -152,28 +153,28 @@ final class SourceImport implements AutoCloseable {
         }
 
         @Override
-        public void onLibrary(byte[] text) {
+        public void onFunctionLibrary(byte[] text) {
             if (partIndex == 0) {
-                sender.onLibrary(text);
+                sender.onFunctionLibrary(text);
             }
         }
 
         @Override
         public void onEntry(RdbFile.Entry entry) {
-            if (entry.slot() % CONNECTION_COUNT != partIndex || !slots.get(entry.slot())) {
+            if (entry.slot() % PARALLEL_SENDER_COUNT != partIndex || !sourceSlots.get(entry.slot())) {
                 return;
             }
-            if (target.isCluster() && entry.database() != 0) {
-                skippedData.add("keys in database " + entry.database() + ", which a cluster does not have");
+            if (targetMasters.isCluster() && entry.database() != 0) {
+                skippedData.countSkipped("keys in database " + entry.database() + ", which a cluster does not have");
             } else {
                 sender.onEntry(entry);
             }
         }
 
         @Override
-        public boolean skipsModuleData(String type) {
+        public boolean maySkipModuleData(String type) {
             if (partIndex == 0) {
-                skippedData.addModuleData(type);
+                skippedData.countSkippedModuleData(type);
             }
             return true;
         }

@@ -27,54 +27,54 @@ final class SourceLink implements AutoCloseable {
 
     private static final Duration ACKNOWLEDGE_PERIOD = Duration.ofSeconds(1);
     private static final Duration RECONNECT_PERIOD = Duration.ofSeconds(1);
-    private static final int RECONNECTS_MAX = 30;
+    private static final int RECONNECT_ATTEMPTS_MAX = 30;
     private static final int BUFFER_BYTES = 64 << 10;
 
     /// The version that this tool announces. Valkey sends hash fields with an expiry time only to replicas that are new
     /// enough.
-    private static final String VALKEY_VERSION = "9.0.0";
+    private static final String ANNOUNCED_VALKEY_VERSION = "9.0.0";
 
-    private final HostAndPort master;
+    private final HostAndPort masterAddress;
     private final Credentials credentials;
     private final Path snapshotFile;
     private final StreamSpool commandSpool;
     private final Thread receiveThread;
     private final Thread acknowledgeThread;
 
-    private volatile @Nullable ServerConnection client;
+    private volatile @Nullable ServerConnection masterConnection;
 
     /// The connection once the master has accepted PSYNC.
     private volatile @Nullable RespClient replicationStream;
 
-    private volatile @Nullable OperatorException failure;
+    private volatile @Nullable OperatorException receiveFailure;
     private volatile boolean isClosed;
     private volatile long appliedOffset;
 
     // Used only by the thread that receives.
-    private InputStream streamInput = InputStream.nullInputStream();
+    private InputStream replicationInput = InputStream.nullInputStream();
     private String replicationId = "?";
     private boolean isBacklogLost;
     private boolean wantsEarlyPsyncReply;
     private long snapshotOffset;
 
     /// @param directory the directory for the received data; may be removed after [#close()]
-    SourceLink(HostAndPort master, Credentials credentials, Path directory) {
-        this.master = master;
+    SourceLink(HostAndPort masterAddress, Credentials credentials, Path directory) {
+        this.masterAddress = masterAddress;
         this.credentials = credentials;
         this.snapshotFile = directory.resolve("snapshot.rdb");
         this.commandSpool = new StreamSpool(directory);
         this.receiveThread = Thread.ofPlatform()
                 .daemon()
-                .name("commands of " + master.displayText())
+                .name("commands of " + masterAddress.displayText())
                 .unstarted(this::receiveCommands);
         this.acknowledgeThread = Thread.ofPlatform()
                 .daemon()
-                .name("replica of " + master.displayText())
+                .name("replica of " + masterAddress.displayText())
                 .unstarted(this::acknowledgeLoop);
     }
 
-    HostAndPort master() {
-        return master;
+    HostAndPort masterAddress() {
+        return masterAddress;
     }
 
     /// The commands after the snapshot.
@@ -89,10 +89,10 @@ final class SourceLink implements AutoCloseable {
 
     /// Asks the master for its current replication offset, over a separate connection.
     long readMasterOffset() {
-        try (var asked = new ServerConnection(master, credentials)) {
-            var offset = Sources.readInfoField(asked, "replication", "master_repl_offset");
+        try (var connection = new ServerConnection(masterAddress, credentials)) {
+            var offset = Sources.readInfoField(connection, "replication", "master_repl_offset");
             if (offset == null || !offset.matches("[0-9]{1,18}")) {
-                throw new OperatorException(master.displayText() + " does not tell its replication offset");
+                throw new OperatorException(masterAddress.displayText() + " does not tell its replication offset");
             }
             return Long.parseLong(offset);
         }
@@ -120,7 +120,7 @@ final class SourceLink implements AutoCloseable {
     Path receiveSnapshot() {
         try {
             try (var out = new BufferedOutputStream(Files.newOutputStream(snapshotFile), BUFFER_BYTES)) {
-                SnapshotTransfer.copySnapshot(streamInput, out);
+                SnapshotTransfer.copySnapshot(replicationInput, out);
             }
             return snapshotFile;
         } catch (IOException e) {
@@ -136,32 +136,32 @@ final class SourceLink implements AutoCloseable {
 
     /// @throws OperatorException if no more commands can be received
     void requireStillReceiving() {
-        var why = failure;
-        if (why != null) {
-            throw why;
+        var exception = receiveFailure;
+        if (exception != null) {
+            throw exception;
         }
     }
 
     private void receiveCommands() {
-        var part = new byte[BUFFER_BYTES];
+        var chunk = new byte[BUFFER_BYTES];
         try {
             while (!isClosed) {
-                int read = readFromMaster(part);
-                if (read < 0) {
+                int bytesRead = readFromMaster(chunk);
+                if (bytesRead < 0) {
                     reconnect();
                 } else {
-                    commandSpool.write(part, read);
+                    commandSpool.write(chunk, bytesRead);
                 }
             }
         } catch (IOException | RuntimeException e) {
-            failure = toOperatorException(e);
+            receiveFailure = toOperatorException(e);
         }
     }
 
     /// Returns the number of bytes; −1 if the connection has failed.
-    private int readFromMaster(byte[] part) {
+    private int readFromMaster(byte[] chunk) {
         try {
-            return streamInput.read(part);
+            return replicationInput.read(chunk);
         } catch (IOException e) {
             return -1;
         }
@@ -174,7 +174,7 @@ final class SourceLink implements AutoCloseable {
                 connectAndPsync(snapshotOffset + commandSpool.writtenBytes() + 1);
                 return;
             } catch (IOException | OperatorException e) {
-                if (isBacklogLost || attempt == RECONNECTS_MAX) {
+                if (isBacklogLost || attempt == RECONNECT_ATTEMPTS_MAX) {
                     throw e;
                 }
                 Pause.sleep(RECONNECT_PERIOD);
@@ -184,21 +184,21 @@ final class SourceLink implements AutoCloseable {
 
     /// @param fromOffset position of the first missing byte; −1 to get an RDB file first
     private void connectAndPsync(long fromOffset) throws IOException {
-        closeClient();
-        var connection = new ServerConnection(master, credentials);
-        client = connection;
-        var agreed = connection.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
-        if (!"OK".equals(agreed)) {
-            throw new IOException("REPLCONF was refused: " + agreed);
+        closeMasterConnection();
+        var connection = new ServerConnection(masterAddress, credentials);
+        masterConnection = connection;
+        var replconfReply = connection.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+        if (!"OK".equals(replconfReply)) {
+            throw new IOException("REPLCONF was refused: " + replconfReply);
         }
         if (wantsEarlyPsyncReply) {
             connection.call(List.of("REPLCONF", "capa", "early-offset"));
         }
-        connection.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
-        var open = connection.sendForStreaming(List.of("PSYNC", replicationId, Long.toString(fromOffset)));
-        open.setTimeoutMs(READ_TIMEOUT_MS);
-        streamInput = open.in();
-        var reply = SnapshotTransfer.readNonEmptyLine(streamInput);
+        connection.call(List.of("REPLCONF", "version", ANNOUNCED_VALKEY_VERSION)); // Redis refuses this option
+        var streamClient = connection.sendForStreaming(List.of("PSYNC", replicationId, Long.toString(fromOffset)));
+        streamClient.setTimeoutMs(READ_TIMEOUT_MS);
+        replicationInput = streamClient.in();
+        var reply = SnapshotTransfer.readNonEmptyLine(replicationInput);
         var words = reply.split(" ", -1);
         if (words[0].equals("+FULLRESYNC")) {
             isBacklogLost = fromOffset >= 0;
@@ -216,7 +216,7 @@ final class SourceLink implements AutoCloseable {
         } else {
             throw new IOException("PSYNC was refused: " + reply);
         }
-        replicationStream = open;
+        replicationStream = streamClient;
     }
 
     /// Acknowledges commands up to an offset. The source shows it in INFO, and uses it for WAIT.
@@ -237,10 +237,10 @@ final class SourceLink implements AutoCloseable {
     }
 
     synchronized void acknowledgeNow() {
-        var open = replicationStream;
+        var streamClient = replicationStream;
         try {
-            if (open != null) {
-                open.send("REPLCONF", "ACK", Long.toString(appliedOffset));
+            if (streamClient != null) {
+                streamClient.send("REPLCONF", "ACK", Long.toString(appliedOffset));
             }
         } catch (IOException e) {
             // Ignored: the thread that receives commands gets the same error and reconnects.
@@ -248,15 +248,15 @@ final class SourceLink implements AutoCloseable {
     }
 
     private OperatorException toOperatorException(Exception e) {
-        return e instanceof OperatorException known
-                ? known
-                : new OperatorException("cannot replicate from " + master.displayText() + ": " + e.getMessage());
+        return e instanceof OperatorException operatorException
+                ? operatorException
+                : new OperatorException("cannot replicate from " + masterAddress.displayText() + ": " + e.getMessage());
     }
 
-    private void closeClient() {
-        var open = client;
-        if (open != null) {
-            open.close();
+    private void closeMasterConnection() {
+        var connection = masterConnection;
+        if (connection != null) {
+            connection.close();
         }
     }
 
@@ -265,7 +265,7 @@ final class SourceLink implements AutoCloseable {
         isClosed = true;
         acknowledgeThread.interrupt();
         receiveThread.interrupt();
-        closeClient();
+        closeMasterConnection();
         try {
             receiveThread.join(); // this thread writes files
             commandSpool.close();

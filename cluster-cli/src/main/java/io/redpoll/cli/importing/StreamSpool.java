@@ -17,7 +17,7 @@ final class StreamSpool implements AutoCloseable {
 
     private final Path directory;
     private final int bytesPerFile;
-    private final Object changeMonitor = new Object();
+    private final Object dataAvailableMonitor = new Object();
     private volatile long writtenBytes;
     private volatile long consumedBytes;
     private volatile boolean isClosed;
@@ -39,23 +39,25 @@ final class StreamSpool implements AutoCloseable {
     }
 
     void write(byte[] bytes, int length) throws IOException {
-        for (int at = 0; at < length; ) {
-            int place = (int) (writtenBytes % bytesPerFile);
+        for (int sourceOffset = 0; sourceOffset < length; ) {
+            int offsetInFile = (int) (writtenBytes % bytesPerFile);
             var file = writeChannel;
-            if (place == 0 || file == null) {
+            if (offsetInFile == 0 || file == null) {
                 close(file);
-                file = FileChannel.open(fileAt(writtenBytes), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                file = FileChannel.open(
+                        fileContaining(writtenBytes), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
                 writeChannel = file;
             }
-            int part = Math.min(length - at, bytesPerFile - place);
-            for (var rest = ByteBuffer.wrap(bytes, at, part); rest.hasRemaining(); ) {
-                file.write(rest);
+            int chunkBytes = Math.min(length - sourceOffset, bytesPerFile - offsetInFile);
+            for (var unwrittenBytes = ByteBuffer.wrap(bytes, sourceOffset, chunkBytes);
+                    unwrittenBytes.hasRemaining(); ) {
+                file.write(unwrittenBytes);
             }
-            at += part;
-            long end = writtenBytes + part;
-            writtenBytes = end;
-            synchronized (changeMonitor) {
-                changeMonitor.notifyAll();
+            sourceOffset += chunkBytes;
+            long newWrittenBytes = writtenBytes + chunkBytes;
+            writtenBytes = newWrittenBytes;
+            synchronized (dataAvailableMonitor) {
+                dataAvailableMonitor.notifyAll();
             }
         }
     }
@@ -63,39 +65,40 @@ final class StreamSpool implements AutoCloseable {
     /// Reads the available bytes. If there are none, waits for at most `timeoutMs`; 0 means no waiting.
     ///
     /// @return number of bytes; 0 if there are none yet
-    int read(ByteBuffer into, long timeoutMs) throws IOException {
+    int read(ByteBuffer destination, long timeoutMs) throws IOException {
         awaitBytes(timeoutMs);
-        int place = (int) (consumedBytes % bytesPerFile);
-        long length = Math.min(Math.min(writtenBytes - consumedBytes, into.remaining()), bytesPerFile - place);
-        if (length == 0) {
+        int offsetInFile = (int) (consumedBytes % bytesPerFile);
+        long readableBytes =
+                Math.min(Math.min(writtenBytes - consumedBytes, destination.remaining()), bytesPerFile - offsetInFile);
+        if (readableBytes == 0) {
             return 0;
         }
         var file = readChannel;
-        if (place == 0 || file == null) {
-            file = FileChannel.open(fileAt(consumedBytes), StandardOpenOption.READ);
+        if (offsetInFile == 0 || file == null) {
+            file = FileChannel.open(fileContaining(consumedBytes), StandardOpenOption.READ);
             readChannel = file;
         }
-        int count = file.read(into.slice(into.position(), (int) length), place);
-        into.position(into.position() + count);
-        if (place + count == bytesPerFile) {
+        int bytesRead = file.read(destination.slice(destination.position(), (int) readableBytes), offsetInFile);
+        destination.position(destination.position() + bytesRead);
+        if (offsetInFile + bytesRead == bytesPerFile) {
             close(file);
             readChannel = null;
-            Files.delete(fileAt(consumedBytes));
+            Files.delete(fileContaining(consumedBytes));
         }
-        long end = consumedBytes + count;
-        consumedBytes = end;
-        return count;
+        long newConsumedBytes = consumedBytes + bytesRead;
+        consumedBytes = newConsumedBytes;
+        return bytesRead;
     }
 
     /// Returns when there are bytes to read, or after the timeout.
     private void awaitBytes(long timeoutMs) throws IOException {
-        long beganNs = System.nanoTime();
-        synchronized (changeMonitor) {
+        long startNs = System.nanoTime();
+        synchronized (dataAvailableMonitor) {
             try {
-                long leftMs = timeoutMs;
-                while (writtenBytes == consumedBytes && !isClosed && leftMs > 0) {
-                    changeMonitor.wait(leftMs);
-                    leftMs = timeoutMs - (System.nanoTime() - beganNs) / 1_000_000;
+                long remainingMs = timeoutMs;
+                while (writtenBytes == consumedBytes && !isClosed && remainingMs > 0) {
+                    dataAvailableMonitor.wait(remainingMs);
+                    remainingMs = timeoutMs - (System.nanoTime() - startNs) / 1_000_000;
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -104,8 +107,8 @@ final class StreamSpool implements AutoCloseable {
         }
     }
 
-    private Path fileAt(long position) {
-        return directory.resolve("commands-" + position / bytesPerFile);
+    private Path fileContaining(long streamOffset) {
+        return directory.resolve("commands-" + streamOffset / bytesPerFile);
     }
 
     private static void close(@Nullable FileChannel file) throws IOException {
@@ -118,8 +121,8 @@ final class StreamSpool implements AutoCloseable {
     @Override
     public void close() throws IOException {
         isClosed = true;
-        synchronized (changeMonitor) {
-            changeMonitor.notifyAll();
+        synchronized (dataAvailableMonitor) {
+            dataAvailableMonitor.notifyAll();
         }
         close(writeChannel);
         close(readChannel);

@@ -41,7 +41,7 @@ public final class AddCommand implements Callable<Integer> {
             names = "--replica-of",
             paramLabel = "NODE",
             description = "A node of the shard that it joins: HOST:PORT or the beginning of its ID.")
-    private @Nullable String replicaOf;
+    private @Nullable String masterAddressOrId;
 
     @Option(
             names = "--to",
@@ -63,17 +63,17 @@ public final class AddCommand implements Callable<Integer> {
         this.terminal = terminal;
     }
 
-    /// @param replicaOf a node of the shard that it joins; null for a new shard
+    /// @param masterAddressOrId a node of the shard that it joins; null for a new shard
     public AddCommand(
             Terminal terminal,
             ClusterOptions options,
             HostAndPort newNodeAddress,
-            @Nullable String replicaOf,
+            @Nullable String masterAddressOrId,
             boolean isDryRun) {
         this(terminal);
         this.options = options;
         this.newNodeAddress = newNodeAddress;
-        this.replicaOf = replicaOf;
+        this.masterAddressOrId = masterAddressOrId;
         this.isDryRun = isDryRun;
     }
 
@@ -83,59 +83,69 @@ public final class AddCommand implements Callable<Integer> {
             boolean knowsSentinels =
                     new NewNodes(options.credentials(), channels).haveConfiguredSentinels(List.of(newNodeAddress));
             var sentinels = options.findSentinels(knowsSentinels ? newNodeAddress : clusterSeed, channels);
-            var master = replicaOf == null
+            var masterId = masterAddressOrId == null
                     ? null
-                    : sentinels.mapOnlyView().requireShardOf(replicaOf).getMaster();
+                    : sentinels
+                            .viewWithoutStatuses()
+                            .requireShardOf(masterAddressOrId)
+                            .getMaster();
             var membership = new Membership(options.credentials(), channels, sentinels);
             if (isDryRun) {
-                var view = sentinels.mapOnlyView();
+                var view = sentinels.viewWithoutStatuses();
                 showPlan(
                         view,
-                        membership.identifyNewNode(view, newNodeAddress, master).getId(),
-                        master);
+                        membership
+                                .identifyNewNode(view, newNodeAddress, masterId)
+                                .getId(),
+                        masterId);
                 return 0;
             }
-            var id = membership.addNode(newNodeAddress, master, readyWaiter);
-            printResult(sentinels.mapOnlyView(), id);
+            var newNodeId = membership.addNode(newNodeAddress, masterId, readyWaiter);
+            printResult(sentinels.viewWithoutStatuses(), newNodeId);
             return 0;
         }
     }
 
-    private void showPlan(ClusterView view, String id, @Nullable String master) {
-        if (options.isJson()) {
-            Json.print(terminal, Json.newObject().put("id", id).put("role", master == null ? "master" : "replica"));
-        } else if (master == null) {
+    private void showPlan(ClusterView view, String newNodeId, @Nullable String masterId) {
+        if (options.isJsonOutput()) {
+            Json.print(
+                    terminal,
+                    Json.newObject().put("id", newNodeId).put("role", masterId == null ? "master" : "replica"));
+        } else if (masterId == null) {
             terminal.printLine(newNodeAddress.displayText()
                     + " becomes the master of a new shard. It has no slots until you rebalance.");
         } else {
             terminal.printLine("%s becomes a replica of %s in %s, and copies its data."
                     .formatted(
                             newNodeAddress.displayText(),
-                            view.address(master).displayText(),
-                            view.requireShardOf(master).getName()));
+                            view.address(masterId).displayText(),
+                            view.requireShardOf(masterId).getName()));
         }
     }
 
-    private void printResult(ClusterView view, String id) {
-        var shard = view.shardOf(id);
-        var name = shard == null ? "" : shard.getName();
-        boolean isMaster = view.isMaster(id);
+    private void printResult(ClusterView view, String newNodeId) {
+        var shard = view.shardOf(newNodeId);
+        var shardName = shard == null ? "" : shard.getName();
+        boolean isMaster = view.isMaster(newNodeId);
         boolean hasSlots = shard != null && shard.getSlotsCount() > 0;
-        if (options.isJson()) {
+        if (options.isJsonOutput()) {
             Json.print(
                     terminal,
-                    Json.newObject().put("id", id).put("shard", name).put("role", isMaster ? "master" : "replica"));
+                    Json.newObject()
+                            .put("id", newNodeId)
+                            .put("shard", shardName)
+                            .put("role", isMaster ? "master" : "replica"));
         } else {
             terminal.printLine("%s %s is %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             newNodeAddress.displayText(),
                             isMaster
-                                    ? "the master of " + name
+                                    ? "the master of " + shardName
                                             + (hasSlots ? "" : ", without slots: cluster-cli rebalance gives it some")
                                     : "a replica of "
                                             + view.address(shard == null ? "" : shard.getMaster())
-                                                    .displayText() + " in " + name));
+                                                    .displayText() + " in " + shardName));
         }
     }
 }

@@ -39,7 +39,7 @@ public final class AdoptCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Mixin
     private Approval approval = new Approval();
@@ -54,19 +54,19 @@ public final class AdoptCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var node = ClusterOptions.nodeOrDefault(seed.address());
+            var node = ClusterOptions.nodeOrDefault(seedNode.address());
             var sentinels = options.findSentinels(node, channels);
             if (sentinels.readMap().getNodesCount() > 0) {
                 throw new OperatorException("the sentinels have a cluster map: there is nothing to adopt");
             }
-            var newest = findNewestMap(node, channels);
+            var newestMap = findNewestMap(node, channels);
             terminal.printLine("The newest map has version %d, %d shards and %d nodes."
-                    .formatted(newest.getVersion(), newest.getShardsCount(), newest.getNodesCount()));
+                    .formatted(newestMap.getVersion(), newestMap.getShardsCount(), newestMap.getNodesCount()));
             if (!approval.confirm(terminal, "Give it to the sentinels?")) {
                 return 1;
             }
             var reply = sentinels.propose(Proposal.newBuilder()
-                    .setAdopt(AdoptMap.newBuilder().setMap(newest))
+                    .setAdopt(AdoptMap.newBuilder().setMap(newestMap))
                     .build());
             if (!reply.getAccepted()) {
                 throw new OperatorException("the sentinels refuse the map: " + reply.getReason());
@@ -86,28 +86,28 @@ public final class AdoptCommand implements Callable<Integer> {
         } catch (StatusRuntimeException e) {
             throw new OperatorException("node " + node.displayText() + " " + RpcChannels.describeFailure(e));
         }
-        var asked = maps.getFirst().getNodesList().stream()
-                .map(other -> requestStatusWithMap(channels.address(other), channels))
+        var statusFutures = maps.getFirst().getNodesList().stream()
+                .map(other -> requestStatusWithMap(channels.connectAddressOf(other), channels))
                 .toList();
-        for (var answer : asked) {
+        for (var statusFuture : statusFutures) {
             try {
-                maps.add(ClusterView.awaitStatus(answer).getMap());
+                maps.add(ClusterView.awaitStatus(statusFuture).getMap());
             } catch (StatusRuntimeException silent) {
                 // The other nodes may be enough.
             }
         }
-        var newest = maps.stream()
+        var newestMap = maps.stream()
                 .max(Comparator.comparingLong(ClusterMap::getVersion))
                 .orElseThrow();
-        if (newest.getNodesCount() == 0) {
+        if (newestMap.getNodesCount() == 0) {
             throw new OperatorException(
                     "node " + node.displayText() + " has no cluster map; name another node of the cluster");
         }
-        return newest;
+        return newestMap;
     }
 
     private static ListenableFuture<StatusReply> requestStatusWithMap(HostAndPort address, RpcChannels channels) {
-        return ShardGrpc.newFutureStub(channels.toNode(address))
+        return ShardGrpc.newFutureStub(channels.channelToNode(address))
                 .withDeadlineAfter(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
     }

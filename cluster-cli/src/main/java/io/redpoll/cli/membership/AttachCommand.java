@@ -60,8 +60,8 @@ public final class AttachCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var wanted = sentinelAddresses.stream().distinct().toList();
-        if (wanted.size() < SENTINELS_MIN) {
+        var requestedSentinels = sentinelAddresses.stream().distinct().toList();
+        if (requestedSentinels.size() < SENTINELS_MIN) {
             throw new OperatorException("name three sentinels or more: with fewer, none of them may fail");
         }
         try (var channels = new RpcChannels(options.credentials())) {
@@ -70,17 +70,18 @@ public final class AttachCommand implements Callable<Integer> {
             var members = group.readMembers(SentinelGroup.requireCluster(sentinels.readMap()));
             var report = new AttachmentReport(terminal, options);
 
-            var kept = List.copyOf(attachProcesses(wanted, members, group, sentinels::readMap, report)
-                    .values());
-            group.awaitMembers(kept, sentinels::readMap);
+            var attachedSentinels =
+                    List.copyOf(attachProcesses(requestedSentinels, members, group, sentinels::readMap, report)
+                            .values());
+            group.awaitMembers(attachedSentinels, sentinels::readMap);
             report.showProgress("the former sentinels leave the group");
-            group.keepOnlyMembers(kept);
-            group.awaitNodesHaveMap(new Sentinels(kept, options.credentials(), channels).readMap());
+            group.removeAllMembersExcept(attachedSentinels);
+            group.awaitNodesHaveMap(new Sentinels(attachedSentinels, options.credentials(), channels).readMap());
             members.stream()
                     .map(SentinelGroup::address)
-                    .filter(member -> !kept.contains(member))
+                    .filter(member -> !attachedSentinels.contains(member))
                     .forEach(member -> report.addResult(member, "has left"));
-            report.print(kept, "The nodes remember them.");
+            report.print(attachedSentinels, "The nodes remember them.");
             return 0;
         }
     }
@@ -89,27 +90,27 @@ public final class AttachCommand implements Callable<Integer> {
     ///
     /// @return for each process, the address at which the other sentinels reach it
     private static SequencedMap<HostAndPort, HostAndPort> attachProcesses(
-            List<HostAndPort> wanted,
+            List<HostAndPort> requestedSentinels,
             List<GroupPeer> members,
             SentinelGroup group,
-            Supplier<ClusterMap> map,
+            Supplier<ClusterMap> mapReader,
             AttachmentReport report) {
-        var known = new LinkedHashMap<HostAndPort, HostAndPort>();
-        var outside = new ArrayList<HostAndPort>();
-        for (var sentinel : wanted) {
-            var reply = group.askForGroup(sentinel);
+        var memberAddressBySentinel = new LinkedHashMap<HostAndPort, HostAndPort>();
+        var nonMemberSentinels = new ArrayList<HostAndPort>();
+        for (var sentinel : requestedSentinels) {
+            var reply = group.readGroupMembership(sentinel);
             if (reply != null && members.contains(reply.getSelf())) {
-                known.put(sentinel, SentinelGroup.address(reply.getSelf()));
+                memberAddressBySentinel.put(sentinel, SentinelGroup.address(reply.getSelf()));
                 report.addResult(sentinel, "was in the group already");
             } else {
-                outside.add(sentinel);
+                nonMemberSentinels.add(sentinel);
             }
         }
-        requireAllGroupMembersListed(outside, group);
+        requireAllGroupMembersListed(nonMemberSentinels, group);
         // All processes must leave their former group before the first one joins the cluster's group. Otherwise,
         // their former leader would send its log to the same address.
-        var others = new ArrayList<>(members);
-        for (var sentinel : outside) {
+        var membersAndNewcomers = new ArrayList<>(members);
+        for (var sentinel : nonMemberSentinels) {
             report.showProgress("sentinel " + sentinel.displayText() + " leaves its former group");
             var reply = group.releaseFromGroup(sentinel, members);
             if (!reply.getRefusal().isEmpty()) {
@@ -117,32 +118,32 @@ public final class AttachCommand implements Callable<Integer> {
                         "sentinel " + sentinel.displayText() + " cannot be attached: " + reply.getRefusal());
             }
             var address = SentinelGroup.address(reply.getSelf());
-            known.put(sentinel, address);
-            others.add(SentinelGroup.toPeer(address));
+            memberAddressBySentinel.put(sentinel, address);
+            membersAndNewcomers.add(SentinelGroup.toPeer(address));
         }
-        for (var sentinel : outside) {
+        for (var sentinel : nonMemberSentinels) {
             report.showProgress("sentinel " + sentinel.displayText() + " enters the group of the cluster");
-            group.enterGroup(sentinel, others);
+            group.enterGroup(sentinel, membersAndNewcomers);
             if (members.size() > 1) { // a group of one member must get two new members at once
-                group.awaitMembers(List.of(Objects.requireNonNull(known.get(sentinel))), map);
+                group.awaitMembers(List.of(Objects.requireNonNull(memberAddressBySentinel.get(sentinel))), mapReader);
             }
             report.addResult(sentinel, "has entered the group");
         }
-        return known;
+        return memberAddressBySentinel;
     }
 
-    private static void requireAllGroupMembersListed(List<HostAndPort> outside, SentinelGroup group) {
-        var ids = new ArrayList<String>();
+    private static void requireAllGroupMembersListed(List<HostAndPort> nonMemberSentinels, SentinelGroup group) {
+        var listedSentinelIds = new ArrayList<String>();
         var peers = new ArrayList<GroupPeer>();
-        for (var sentinel : outside) {
-            var reply = group.askForGroup(sentinel);
+        for (var sentinel : nonMemberSentinels) {
+            var reply = group.readGroupMembership(sentinel);
             if (reply != null) {
-                ids.add(reply.getSelf().getId());
+                listedSentinelIds.add(reply.getSelf().getId());
                 peers.addAll(reply.getPeersList());
             }
         }
         for (var peer : peers) {
-            if (!ids.contains(peer.getId())) {
+            if (!listedSentinelIds.contains(peer.getId())) {
                 throw new OperatorException(
                         "sentinel " + SentinelGroup.address(peer).displayText()
                                 + " is in a group with some of these: name it, too, or stop all and remove their directories");

@@ -30,12 +30,12 @@ final class AttachmentReport {
     }
 
     /// @param sentinels the members of the group after the command
-    /// @param hint what is left to do for the operator
-    void print(List<HostAndPort> sentinels, String hint) {
-        if (options.isJson()) {
+    /// @param closingHint what is left to do for the operator
+    void print(List<HostAndPort> sentinels, String closingHint) {
+        if (options.isJsonOutput()) {
             var json = Json.newObject();
-            var now = json.putArray("sentinels");
-            sentinels.forEach(sentinel -> now.add(sentinel.displayText()));
+            var sentinelsJson = json.putArray("sentinels");
+            sentinels.forEach(sentinel -> sentinelsJson.add(sentinel.displayText()));
             var results = json.putObject("results");
             resultBySentinel.forEach((sentinel, result) -> results.put(sentinel.displayText(), result));
             Json.print(terminal, json);
@@ -45,6 +45,6 @@ final class AttachmentReport {
         resultBySentinel.forEach(table::addRow);
         table.print(terminal);
         terminal.printLine("%s the cluster has %d sentinels. %s"
-                .formatted(terminal.styled(Style.GOOD, "[OK]"), sentinels.size(), hint));
+                .formatted(terminal.styled(Style.GOOD, "[OK]"), sentinels.size(), closingHint));
     }
 }

@@ -18,9 +18,10 @@ import java.util.stream.Stream;
 /// there fails.
 final class ClientDrain {
     /// The clients count as gone if the node has not redirected any for this long.
-    private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
+    private static final Duration REDIRECT_FREE_PERIOD = Duration.ofSeconds(2);
 
-    /// Some clients never update their slot map, so the wait ends after this many periods of [#QUIET_PERIOD].
+    /// Some clients never update their slot map, so the wait ends after this many periods of
+    /// [#REDIRECT_FREE_PERIOD].
     private static final int WAIT_PERIODS_MAX = 15;
 
     private ClientDrain() {}
@@ -28,29 +29,29 @@ final class ClientDrain {
     /// @param wasMaster whether the node may have served slots until now. Otherwise, this method returns at once if the
     ///     node has never redirected a client
     static void awaitNoRedirects(
-            HostAndPort address, boolean wasMaster, Credentials credentials, Consumer<String> progress) {
-        var before = readRedirectCounts(address, credentials);
-        if (before.isEmpty() && !wasMaster) {
+            HostAndPort address, boolean wasMaster, Credentials credentials, Consumer<String> progressPrinter) {
+        var previousCounts = readRedirectCounts(address, credentials);
+        if (previousCounts.isEmpty() && !wasMaster) {
             return;
         }
-        progress.accept("Waiting until clients no longer use " + address.displayText());
+        progressPrinter.accept("Waiting until clients no longer use " + address.displayText());
         for (int period = 0; period < WAIT_PERIODS_MAX; period++) {
-            Pause.sleep(QUIET_PERIOD);
-            var now = readRedirectCounts(address, credentials);
-            if (now.isEmpty() || now.equals(before)) {
+            Pause.sleep(REDIRECT_FREE_PERIOD);
+            var currentCounts = readRedirectCounts(address, credentials);
+            if (currentCounts.isEmpty() || currentCounts.equals(previousCounts)) {
                 return;
             }
-            before = now;
+            previousCounts = currentCounts;
         }
     }
 
     /// The node's counts of MOVED and ASK replies, as text; empty if there are none, or if the node cannot be asked.
     private static List<String> readRedirectCounts(HostAndPort address, Credentials credentials) {
-        try (var node = new ServerConnection(address, credentials)) {
-            var errors = Counters.readInfo(node, "errorstats");
+        try (var connection = new ServerConnection(address, credentials)) {
+            var errorStats = Counters.readInfo(connection, "errorstats");
             return Stream.of("errorstat_MOVED", "errorstat_ASK")
-                    .filter(errors::containsKey)
-                    .map(errors::get)
+                    .filter(errorStats::containsKey)
+                    .map(errorStats::get)
                     .toList();
         } catch (OperatorException down) {
             return List.of();

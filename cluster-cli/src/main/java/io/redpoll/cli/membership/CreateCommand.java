@@ -53,9 +53,9 @@ public final class CreateCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(newCluster.options().credentials())) {
             if (createsOnlyIfAbsent) {
-                var existing = newCluster.options().readMapOrNull(nodeAddresses.getFirst(), channels);
-                if (existing != null) {
-                    printExistingCluster(existing, channels);
+                var existingMap = newCluster.options().readMapOrNull(nodeAddresses.getFirst(), channels);
+                if (existingMap != null) {
+                    printExistingCluster(existingMap, channels);
                     return 0;
                 }
             }
@@ -68,18 +68,20 @@ public final class CreateCommand implements Callable<Integer> {
         }
     }
 
-    private void printExistingCluster(ClusterMap existing, RpcChannels channels) {
-        if (newCluster.options().isJson()) {
-            Json.print(terminal, ClusterJson.of(ClusterView.fetch(existing, channels)));
+    private void printExistingCluster(ClusterMap existingMap, RpcChannels channels) {
+        if (newCluster.options().isJsonOutput()) {
+            Json.print(terminal, ClusterJson.of(ClusterView.fetch(existingMap, channels)));
         } else {
             terminal.printLine("%s there is a cluster already, of %d shards and %d nodes: nothing was changed"
                     .formatted(
-                            terminal.styled(Style.GOOD, "[OK]"), existing.getShardsCount(), existing.getNodesCount()));
+                            terminal.styled(Style.GOOD, "[OK]"),
+                            existingMap.getShardsCount(),
+                            existingMap.getNodesCount()));
         }
     }
 
     private void printResult(ClusterView view) {
-        if (newCluster.options().isJson()) {
+        if (newCluster.options().isJsonOutput()) {
             Json.print(terminal, ClusterJson.of(view));
         } else {
             terminal.printLine(terminal.styled(Style.GOOD, "[OK]") + " the cluster serves all 16384 slots; map version "

@@ -31,7 +31,7 @@ public final class DetachCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Mixin
     private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
@@ -46,60 +46,64 @@ public final class DetachCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.findSentinels(seed.address(), channels);
+            var sentinels = options.findSentinels(seedNode.address(), channels);
             var group = new SentinelGroup(channels, readyWaiter.startDeadline());
             var map = SentinelGroup.requireCluster(sentinels.readMap());
             var members = group.readMembers(map);
             var report = new AttachmentReport(terminal, options);
 
             var newNodes = new NewNodes(options.credentials(), channels);
-            var kept = new ArrayList<HostAndPort>();
-            for (var node : chooseSentinelHosts(map)) {
+            var embeddedSentinels = new ArrayList<HostAndPort>();
+            for (var node : chooseNodesToRunSentinels(map)) {
                 report.showProgress("node " + HostAndPort.of(node).displayText() + " starts a sentinel");
                 var sentinel = newNodes.startSentinelOn(node, members);
-                kept.add(sentinel);
+                embeddedSentinels.add(sentinel);
                 group.awaitMembers(List.of(sentinel), sentinels::readMap);
                 report.addResult(
                         sentinel, "runs inside node " + HostAndPort.of(node).displayText());
             }
             report.showProgress("the sentinel processes leave the group");
-            group.keepOnlyMembers(kept);
-            var now = new Sentinels(kept, options.credentials(), channels).readMap();
-            group.awaitNodesHaveMap(now);
-            releaseFormerSentinels(members, kept, group, group.readMembers(now), report);
-            report.print(kept, "Remove cluster-sentinels from the configuration of the nodes, if it is there.");
+            group.removeAllMembersExcept(embeddedSentinels);
+            var updatedMap = new Sentinels(embeddedSentinels, options.credentials(), channels).readMap();
+            group.awaitNodesHaveMap(updatedMap);
+            releaseFormerSentinels(members, embeddedSentinels, group, group.readMembers(updatedMap), report);
+            report.print(
+                    embeddedSentinels, "Remove cluster-sentinels from the configuration of the nodes, if it is there.");
             return 0;
         }
     }
 
     /// The nodes that should run the sentinels. Only nodes that are up are chosen, and those that already run a
     /// sentinel come first.
-    private static List<NodeEntry> chooseSentinelHosts(ClusterMap map) {
-        var running = map.getSentinelsList().stream().map(SentinelEntry::getId).toList();
-        var up = map.getNodesList().stream().filter(node -> !node.getFailing()).toList();
+    private static List<NodeEntry> chooseNodesToRunSentinels(ClusterMap map) {
+        var sentinelIds =
+                map.getSentinelsList().stream().map(SentinelEntry::getId).toList();
+        var healthyNodes =
+                map.getNodesList().stream().filter(node -> !node.getFailing()).toList();
         return Stream.concat(
-                        up.stream().filter(node -> running.contains(node.getId())),
-                        up.stream().filter(node -> !running.contains(node.getId())))
+                        healthyNodes.stream().filter(node -> sentinelIds.contains(node.getId())),
+                        healthyNodes.stream().filter(node -> !sentinelIds.contains(node.getId())))
                 .limit(EmbeddedSentinel.sentinelCountFor(map.getNodesCount()))
                 .toList();
     }
 
     private static void releaseFormerSentinels(
-            List<GroupPeer> former,
-            List<HostAndPort> kept,
+            List<GroupPeer> formerMembers,
+            List<HostAndPort> keptSentinels,
             SentinelGroup group,
-            List<GroupPeer> members,
+            List<GroupPeer> currentMembers,
             AttachmentReport report) {
-        for (var peer : former) {
-            var process = SentinelGroup.address(peer);
-            if (kept.contains(process)) {
+        for (var peer : formerMembers) {
+            var sentinelAddress = SentinelGroup.address(peer);
+            if (keptSentinels.contains(sentinelAddress)) {
                 continue;
             }
-            if (group.askForGroup(process) == null) {
-                report.addResult(process, "does not answer: remove its directory before you start it again");
+            if (group.readGroupMembership(sentinelAddress) == null) {
+                report.addResult(sentinelAddress, "does not answer: remove its directory before you start it again");
             } else {
-                var refusal = group.releaseFromGroup(process, members).getRefusal();
-                report.addResult(process, refusal.isEmpty() ? "has left: you can stop the process" : refusal);
+                var refusal =
+                        group.releaseFromGroup(sentinelAddress, currentMembers).getRefusal();
+                report.addResult(sentinelAddress, refusal.isEmpty() ? "has left: you can stop the process" : refusal);
             }
         }
     }

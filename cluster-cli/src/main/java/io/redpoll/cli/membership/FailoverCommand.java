@@ -62,32 +62,34 @@ public final class FailoverCommand implements Callable<Integer> {
         try (var channels = new RpcChannels(options.credentials())) {
             var seed = AddressParser.isAddress(nodeAddressOrId) ? AddressParser.parse(nodeAddressOrId) : null;
             var sentinels = options.findSentinels(seed, channels);
-            var before = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
-            var chosen = before.findNode(nodeAddressOrId);
-            long begun = System.nanoTime();
+            var viewBeforeFailover = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
+            var chosenNode = viewBeforeFailover.findNode(nodeAddressOrId);
+            long startNs = System.nanoTime();
             var reply = sentinels.handOver(HandOverRequest.newBuilder()
-                    .setNodeId(chosen.getId())
+                    .setNodeId(chosenNode.getId())
                     .setGoal(
-                            before.isMaster(chosen.getId()) && !needsForcedPromotion(chosen, channels)
+                            viewBeforeFailover.isMaster(chosenNode.getId())
+                                            && !needsForcedPromotion(chosenNode, channels)
                                     ? HandOverGoal.TO_GO
                                     : HandOverGoal.TO_LEAD)
                     .setForce(isForced)
                     .build());
-            long tookMs = (System.nanoTime() - begun) / 1_000_000;
+            long elapsedMs = (System.nanoTime() - startNs) / 1_000_000;
             if (!reply.getDone()) {
                 throw new OperatorException("the shard was not handed over: " + reply.getReason());
             }
-            var master = before.address(reply.getMaster());
-            if (options.isJson()) {
-                var result =
-                        Json.newObject().put("master", master.displayText()).put("milliseconds", tookMs);
+            var newMasterAddress = viewBeforeFailover.address(reply.getMaster());
+            if (options.isJsonOutput()) {
+                var result = Json.newObject()
+                        .put("master", newMasterAddress.displayText())
+                        .put("milliseconds", elapsedMs);
                 Json.print(terminal, reply.getLoss().isEmpty() ? result : result.put("loss", reply.getLoss()));
             } else {
                 if (!reply.getLoss().isEmpty()) {
                     terminal.printLine(terminal.styled(Style.BAD, "[WARNING]") + " " + reply.getLoss());
                 }
                 terminal.printLine("%s %s is the master now (%d ms)"
-                        .formatted(terminal.styled(Style.GOOD, "[OK]"), master.displayText(), tookMs));
+                        .formatted(terminal.styled(Style.GOOD, "[OK]"), newMasterAddress.displayText(), elapsedMs));
             }
             return 0;
         }
@@ -99,7 +101,7 @@ public final class FailoverCommand implements Callable<Integer> {
             return false;
         }
         try {
-            var address = channels.address(master);
+            var address = channels.connectAddressOf(master);
             return ClusterView.awaitStatus(ClusterView.requestStatus(address, channels))
                             .getRole()
                     != Role.MASTER;

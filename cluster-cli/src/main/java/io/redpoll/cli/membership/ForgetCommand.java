@@ -40,7 +40,7 @@ public final class ForgetCommand implements Callable<Integer> {
     private boolean forgetsDownNodes;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Mixin
     private Approval approval = new Approval();
@@ -55,27 +55,27 @@ public final class ForgetCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.findSentinels(seed.address(), channels);
-            var view = sentinels.mapOnlyView();
-            var needed = new ArrayList<NodeEntry>();
+            var sentinels = options.findSentinels(seedNode.address(), channels);
+            var view = sentinels.viewWithoutStatuses();
+            var nodesWithOnlyDataCopy = new ArrayList<NodeEntry>();
             var toForget = new ArrayList<NodeEntry>();
             for (var node : view.map().getNodesList()) {
                 if (node.getFailing()) {
-                    (mayHoldOnlyCopyOfData(view, node) ? needed : toForget).add(node);
+                    (mayHoldOnlyCopyOfData(view, node) ? nodesWithOnlyDataCopy : toForget).add(node);
                 }
             }
             // Replicas must be removed before their master.
             toForget.sort(Comparator.comparing(node -> view.isMaster(node.getId())));
-            if (!options.isJson()) {
-                showPlan(view, needed, toForget);
+            if (!options.isJsonOutput()) {
+                showPlan(view, nodesWithOnlyDataCopy, toForget);
             }
             if (!toForget.isEmpty() && !approval.confirm(terminal, "Forget these nodes?")) {
                 return 1;
             }
             toForget.forEach(node -> sentinels.proposeOrThrow(
                     Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(node.getId()))));
-            printResult(needed, toForget);
-            return needed.isEmpty() ? 0 : 1;
+            printResult(nodesWithOnlyDataCopy, toForget);
+            return nodesWithOnlyDataCopy.isEmpty() ? 0 : 1;
         }
     }
 
@@ -87,14 +87,14 @@ public final class ForgetCommand implements Callable<Integer> {
                 && view.node(shard.getMaster()).getFailing();
     }
 
-    private void showPlan(ClusterView view, List<NodeEntry> needed, List<NodeEntry> toForget) {
-        if (needed.isEmpty() && toForget.isEmpty()) {
+    private void showPlan(ClusterView view, List<NodeEntry> nodesWithOnlyDataCopy, List<NodeEntry> toForget) {
+        if (nodesWithOnlyDataCopy.isEmpty() && toForget.isEmpty()) {
             return;
         }
         var table = new TextTable("down", "id", "shard", "what happens");
         toForget.forEach(node -> table.addRow(
                 HostAndPort.of(node).displayText(), node.getId(), shardName(view.shardOf(node.getId())), "can go"));
-        needed.forEach(node -> table.addRow(
+        nodesWithOnlyDataCopy.forEach(node -> table.addRow(
                 HostAndPort.of(node).displayText(),
                 node.getId(),
                 shardName(view.shardOf(node.getId())),
@@ -106,13 +106,14 @@ public final class ForgetCommand implements Callable<Integer> {
         return shard == null ? "-" : shard.getName();
     }
 
-    private void printResult(List<NodeEntry> needed, List<NodeEntry> forgotten) {
-        if (options.isJson()) {
+    private void printResult(List<NodeEntry> nodesWithOnlyDataCopy, List<NodeEntry> forgotten) {
+        if (options.isJsonOutput()) {
             var result = Json.newObject();
-            var gone = result.putArray("forgotten");
-            forgotten.forEach(node -> gone.add(HostAndPort.of(node).displayText()));
-            var left = result.putArray("refused");
-            needed.forEach(node -> left.add(HostAndPort.of(node).displayText()));
+            var forgottenJson = result.putArray("forgotten");
+            forgotten.forEach(node -> forgottenJson.add(HostAndPort.of(node).displayText()));
+            var refusedJson = result.putArray("refused");
+            nodesWithOnlyDataCopy.forEach(
+                    node -> refusedJson.add(HostAndPort.of(node).displayText()));
             Json.print(terminal, result);
         } else if (!forgotten.isEmpty()) {
             terminal.printLine("%s forgotten: %s"
@@ -123,7 +124,7 @@ public final class ForgetCommand implements Callable<Integer> {
                                     forgotten.stream()
                                             .map(node -> HostAndPort.of(node).displayText())
                                             .toList())));
-        } else if (needed.isEmpty()) {
+        } else if (nodesWithOnlyDataCopy.isEmpty()) {
             terminal.printLine(terminal.styled(Style.GOOD, "[OK]") + " no node is down");
         }
     }

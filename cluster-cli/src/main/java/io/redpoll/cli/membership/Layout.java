@@ -22,22 +22,22 @@ record Layout(List<Part> shards) {
     /// @param replicasPerMaster the least number of replicas for each master; remaining nodes become additional
     ///     replicas, beginning with the first master
     static Layout of(List<HostAndPort> nodes, int replicasPerMaster) {
-        int masters = nodes.size() / (replicasPerMaster + 1);
-        if (masters == 0) {
+        int masterCount = nodes.size() / (replicasPerMaster + 1);
+        if (masterCount == 0) {
             throw new OperatorException("%d nodes are too few for a master with %d replicas: give at least %d"
                     .formatted(nodes.size(), replicasPerMaster, replicasPerMaster + 1));
         }
         var interleaved = interleavedByHost(nodes);
-        var spare = new ArrayList<>(interleaved.subList(masters, interleaved.size()));
-        var slots = SlotRanges.splitEvenly(masters);
+        var unassignedNodes = new ArrayList<>(interleaved.subList(masterCount, interleaved.size()));
+        var slotRanges = SlotRanges.splitEvenly(masterCount);
         var shards = new ArrayList<Part>();
-        for (int shard = 0; shard < masters; shard++) {
-            shards.add(new Part(interleaved.get(shard), new ArrayList<>(), slots.get(shard)));
+        for (int shard = 0; shard < masterCount; shard++) {
+            shards.add(new Part(interleaved.get(shard), new ArrayList<>(), slotRanges.get(shard)));
         }
-        while (!spare.isEmpty()) {
+        while (!unassignedNodes.isEmpty()) {
             for (var shard : shards) {
-                if (!spare.isEmpty()) {
-                    shard.replicas.add(spare.remove(bestReplicaIndex(spare, shard)));
+                if (!unassignedNodes.isEmpty()) {
+                    shard.replicas.add(unassignedNodes.remove(bestReplicaIndex(unassignedNodes, shard)));
                 }
             }
         }
@@ -52,24 +52,24 @@ record Layout(List<Part> shards) {
     }
 
     private static List<HostAndPort> interleavedByHost(List<HostAndPort> nodes) {
-        Map<String, List<HostAndPort>> hosts = new LinkedHashMap<>();
+        Map<String, List<HostAndPort>> nodesByHost = new LinkedHashMap<>();
         for (var node : nodes) {
-            hosts.computeIfAbsent(node.host(), host -> new ArrayList<>()).add(node);
+            nodesByHost.computeIfAbsent(node.host(), host -> new ArrayList<>()).add(node);
         }
         var interleaved = new ArrayList<HostAndPort>();
         for (int turn = 0; interleaved.size() < nodes.size(); turn++) {
-            for (var host : hosts.values()) {
-                if (turn < host.size()) {
-                    interleaved.add(host.get(turn));
+            for (var nodesOfHost : nodesByHost.values()) {
+                if (turn < nodesOfHost.size()) {
+                    interleaved.add(nodesOfHost.get(turn));
                 }
             }
         }
         return interleaved;
     }
 
-    private static int bestReplicaIndex(List<HostAndPort> spare, Part shard) {
-        for (int i = 0; i < spare.size(); i++) {
-            if (!hostsOf(shard).contains(spare.get(i).host())) {
+    private static int bestReplicaIndex(List<HostAndPort> unassignedNodes, Part shard) {
+        for (int i = 0; i < unassignedNodes.size(); i++) {
+            if (!hostsOf(shard).contains(unassignedNodes.get(i).host())) {
                 return i;
             }
         }
@@ -80,33 +80,36 @@ record Layout(List<Part> shards) {
     /// last shard on one host. The loop ends because each swap lowers [#countReplicasSharingHosts()]. As long as a
     /// better layout exists, there is a swap that improves the current one.
     private static void swapReplicasToSpreadHosts(List<Part> shards) {
-        boolean changed = true;
-        while (changed) {
-            changed = false;
+        boolean hasSwapped = true;
+        while (hasSwapped) {
+            hasSwapped = false;
             for (var left : shards) {
                 for (var right : shards) {
-                    changed |= swapReplicasIfBetter(left, right);
+                    hasSwapped |= swapReplicasIfBetter(left, right);
                 }
             }
         }
     }
 
-    private static boolean swapReplicasIfBetter(Part left, Part right) {
-        for (int i = 0; i < left.replicas.size(); i++) {
-            for (int j = 0; j < right.replicas.size(); j++) {
-                int before = countReplicasSharingHosts(left) + countReplicasSharingHosts(right);
-                swapReplicas(left, i, right, j);
-                if (countReplicasSharingHosts(left) + countReplicasSharingHosts(right) < before) {
+    private static boolean swapReplicasIfBetter(Part firstShard, Part secondShard) {
+        for (int i = 0; i < firstShard.replicas.size(); i++) {
+            for (int j = 0; j < secondShard.replicas.size(); j++) {
+                int sharingCountBefore = countReplicasSharingHosts(firstShard) + countReplicasSharingHosts(secondShard);
+                swapReplicas(firstShard, i, secondShard, j);
+                if (countReplicasSharingHosts(firstShard) + countReplicasSharingHosts(secondShard)
+                        < sharingCountBefore) {
                     return true;
                 }
-                swapReplicas(left, i, right, j);
+                swapReplicas(firstShard, i, secondShard, j);
             }
         }
         return false;
     }
 
-    private static void swapReplicas(Part left, int i, Part right, int j) {
-        right.replicas.set(j, left.replicas.set(i, right.replicas.get(j)));
+    private static void swapReplicas(Part firstShard, int firstReplicaIndex, Part secondShard, int secondReplicaIndex) {
+        secondShard.replicas.set(
+                secondReplicaIndex,
+                firstShard.replicas.set(firstReplicaIndex, secondShard.replicas.get(secondReplicaIndex)));
     }
 
     private static int countReplicasSharingHosts(Part shard) {

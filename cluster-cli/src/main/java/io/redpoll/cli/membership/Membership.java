@@ -27,23 +27,23 @@ import org.jspecify.annotations.Nullable;
 /// Adds nodes to a cluster and removes them.
 record Membership(Credentials credentials, RpcChannels channels, Sentinels sentinels) {
     /// Enough time to compile many libraries.
-    private static final int FUNCTIONS_TIMEOUT_MS = 60_000;
+    private static final int FUNCTION_COPY_TIMEOUT_MS = 60_000;
 
     /// Longer than the time that a leaving node waits for another node to replace its sentinel.
-    private static final int RESET_TIMEOUT_MS = 40_000;
+    private static final int CLUSTER_RESET_TIMEOUT_MS = 40_000;
 
     /// Adds an empty node, and waits until it is a master or a replica. A node that was added before, by a command
     /// that did not finish, is not added again.
     ///
-    /// @param master the node that it must follow; null to make it the master of a new shard
+    /// @param masterId the node that it must follow; null to make it the master of a new shard
     /// @return its id
-    String addNode(HostAndPort address, @Nullable String master, ClusterReadyWaiter readyWaiter) {
+    String addNode(HostAndPort address, @Nullable String masterId, ClusterReadyWaiter readyWaiter) {
         var newNodes = new NewNodes(credentials, channels);
-        var before = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
-        var node = identifyNewNode(before, address, master);
-        if (before.shardOf(node.getId()) == null) {
-            if (master == null) {
-                copyFunctions(before, address);
+        var viewBeforeAdd = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
+        var node = identifyNewNode(viewBeforeAdd, address, masterId);
+        if (viewBeforeAdd.shardOf(node.getId()) == null) {
+            if (masterId == null) {
+                copyFunctions(viewBeforeAdd, address);
             }
             sentinels.proposeOrThrow(
                     Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(node)));
@@ -52,15 +52,15 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
             newNodes.introduceToCluster(
                     sentinels.readMap().getNodes(0), List.of(node), ClusterMap.getDefaultInstance());
         }
-        if (master != null && !isInShardOf(before, node.getId(), master)) {
+        if (masterId != null && !isInShardOf(viewBeforeAdd, node.getId(), masterId)) {
             requireNoKeys(address, node.getId());
             sentinels.proposeOrThrow(Proposal.newBuilder()
-                    .setReplicate(Replicate.newBuilder().setNodeId(node.getId()).setMasterId(master)));
+                    .setReplicate(Replicate.newBuilder().setNodeId(node.getId()).setMasterId(masterId)));
         }
         var deadline = readyWaiter.startDeadline();
         while (true) {
             var view = ClusterView.fetch(sentinels.readMap(), channels);
-            if (isInShardOf(view, node.getId(), master == null ? node.getId() : master)
+            if (isInShardOf(view, node.getId(), masterId == null ? node.getId() : masterId)
                     && isServing(view, node.getId())) {
                 return node.getId();
             }
@@ -68,7 +68,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
                     "%s is in the cluster, but does not %s yet: see its log. Run the same command again to continue"
                                     .formatted(
                                             address.displayText(),
-                                            master == null ? "lead" : "have all data of its shard")
+                                            masterId == null ? "lead" : "have all data of its shard")
                             + "; --timeout makes it wait longer");
         }
     }
@@ -76,37 +76,42 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     /// Asks a node who it is.
     ///
     /// @throws OperatorException if it cannot be [added][#addNode]
-    NodeEntry identifyNewNode(ClusterView cluster, HostAndPort address, @Nullable String master) {
-        return new NewNodes(credentials, channels).identify(address, id -> isAlreadyAdded(cluster, id, master));
+    NodeEntry identifyNewNode(ClusterView cluster, HostAndPort address, @Nullable String masterId) {
+        return new NewNodes(credentials, channels)
+                .validateAndDescribeNode(address, id -> isAlreadyAdded(cluster, id, masterId));
     }
 
     /// Gives a new master the functions of the cluster, which must be on every master.
-    private void copyFunctions(ClusterView cluster, HostAndPort to) {
-        var from = cluster.map().getShardsList().stream()
+    private void copyFunctions(ClusterView cluster, HostAndPort targetAddress) {
+        var sourceAddress = cluster.map().getShardsList().stream()
                 .map(shard -> cluster.node(shard.getMaster()))
                 .filter(master -> !master.getFailing())
                 .map(HostAndPort::of)
                 .findFirst()
                 .orElseThrow(() -> new OperatorException("no master of the cluster is up"));
-        try (var source = new ServerConnection(from, credentials);
-                var target = new ServerConnection(to, credentials)) {
-            var functions = source.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.toArguments("FUNCTION", "DUMP")));
-            if (!(functions instanceof byte[] all)) {
-                throw new OperatorException("cannot read the functions of " + from.displayText() + ": " + functions);
+        try (var source = new ServerConnection(sourceAddress, credentials);
+                var target = new ServerConnection(targetAddress, credentials)) {
+            var dumpReply = source.callForBinaryReply(
+                    FUNCTION_COPY_TIMEOUT_MS, List.of(Pipeline.toArguments("FUNCTION", "DUMP")));
+            if (!(dumpReply instanceof byte[] dumpPayload)) {
+                throw new OperatorException(
+                        "cannot read the functions of " + sourceAddress.displayText() + ": " + dumpReply);
             }
             // REPLACE, because an interrupted attempt may have copied them already.
-            if (target.callBytes(
-                            FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.toArguments("FUNCTION", "RESTORE", all, "REPLACE")))
+            if (target.callForBinaryReply(
+                            FUNCTION_COPY_TIMEOUT_MS,
+                            List.of(Pipeline.toArguments("FUNCTION", "RESTORE", dumpPayload, "REPLACE")))
                     instanceof String refusal) {
-                throw new OperatorException(to.displayText() + " rejected the functions of the cluster: " + refusal);
+                throw new OperatorException(
+                        targetAddress.displayText() + " rejected the functions of the cluster: " + refusal);
             }
         }
     }
 
     /// Refuses a node that has keys. A master that has just given its slots away may still have copies of their keys,
     /// and could not follow another master with them.
-    private void requireNoKeys(HostAndPort address, String id) {
-        var status = ClusterView.fetch(sentinels.readMap(), channels).status(id);
+    private void requireNoKeys(HostAndPort address, String nodeId) {
+        var status = ClusterView.fetch(sentinels.readMap(), channels).status(nodeId);
         if (status != null && status.getKeys() > 0) {
             throw new OperatorException(
                     "%s is not empty: it holds %s keys. If its slots have just moved away, it is about to delete them: try again"
@@ -114,44 +119,44 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
         }
     }
 
-    /// Whether an earlier command has already added the node. If `master` is null, the node must be a master. Otherwise
-    /// it must be in the shard of `master`, or still alone in a shard without slots.
-    private static boolean isAlreadyAdded(ClusterView view, String id, @Nullable String master) {
-        var shard = view.shardOf(id);
-        if (shard == null || master == null) {
-            return shard != null && shard.getMaster().equals(id);
+    /// Whether an earlier command has already added the node. If `masterId` is null, the node must be a master.
+    /// Otherwise it must be in the shard of `masterId`, or still alone in a shard without slots.
+    private static boolean isAlreadyAdded(ClusterView view, String nodeId, @Nullable String masterId) {
+        var shard = view.shardOf(nodeId);
+        if (shard == null || masterId == null) {
+            return shard != null && shard.getMaster().equals(nodeId);
         }
-        return isInShardOf(view, id, master) || (shard.getSlotsCount() == 0 && shard.getReplicasCount() == 0);
+        return isInShardOf(view, nodeId, masterId) || (shard.getSlotsCount() == 0 && shard.getReplicasCount() == 0);
     }
 
-    private static boolean isInShardOf(ClusterView view, String id, String other) {
-        var shard = view.shardOf(id);
-        return shard != null && ClusterView.memberIds(shard).contains(other);
+    private static boolean isInShardOf(ClusterView view, String nodeId, String otherNodeId) {
+        var shard = view.shardOf(nodeId);
+        return shard != null && ClusterView.memberIds(shard).contains(otherNodeId);
     }
 
-    private static boolean isServing(ClusterView view, String id) {
-        var status = view.status(id);
-        return status != null && (view.isMaster(id) ? status.getRole() == Role.MASTER : status.getLinkUp());
+    private static boolean isServing(ClusterView view, String nodeId) {
+        var status = view.status(nodeId);
+        return status != null && (view.isMaster(nodeId) ? status.getRole() == Role.MASTER : status.getLinkUp());
     }
 
     /// Removes a node that has no slots, or whose shard has other nodes. A master hands over first, and clients
     /// get time to notice that.
     ///
-    /// @param progress shows what the command is waiting for
+    /// @param progressPrinter shows what the command is waiting for
     /// @return the reason why the node still has its data; null if it has deleted the data
     @Nullable
-    String removeNode(ClusterView view, NodeEntry leaving, Consumer<String> progress) {
-        var shard = view.shardOf(leaving.getId());
-        if (shard != null && shard.getReplicasCount() > 0 && view.isMaster(leaving.getId())) {
-            handOverMasterRole(leaving);
+    String removeNode(ClusterView view, NodeEntry leavingNode, Consumer<String> progressPrinter) {
+        var shard = view.shardOf(leavingNode.getId());
+        if (shard != null && shard.getReplicasCount() > 0 && view.isMaster(leavingNode.getId())) {
+            handOverMasterRole(leavingNode);
         }
-        if (!leaving.getFailing()) {
+        if (!leavingNode.getFailing()) {
             ClientDrain.awaitNoRedirects(
-                    HostAndPort.of(leaving), view.isMaster(leaving.getId()), credentials, progress);
+                    HostAndPort.of(leavingNode), view.isMaster(leavingNode.getId()), credentials, progressPrinter);
         }
         sentinels.proposeOrThrow(
-                Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(leaving.getId())));
-        return resetNode(leaving);
+                Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(leavingNode.getId())));
+        return tryResetNode(leavingNode);
     }
 
     private void handOverMasterRole(NodeEntry master) {
@@ -165,9 +170,10 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     }
 
     /// Deletes the node's data, and waits until its sentinel is no longer needed. The node may be down.
-    private @Nullable String resetNode(NodeEntry leaving) {
-        try (var resp = new ServerConnection(HostAndPort.of(leaving), credentials)) {
-            var reply = resp.callBytes(RESET_TIMEOUT_MS, List.of(Pipeline.toArguments("CLUSTER", "RESET")));
+    private @Nullable String tryResetNode(NodeEntry leavingNode) {
+        try (var connection = new ServerConnection(HostAndPort.of(leavingNode), credentials)) {
+            var reply = connection.callForBinaryReply(
+                    CLUSTER_RESET_TIMEOUT_MS, List.of(Pipeline.toArguments("CLUSTER", "RESET")));
             return reply instanceof String refusal ? refusal : null;
         } catch (OperatorException down) {
             return down.getMessage();

@@ -63,29 +63,30 @@ public final class NewCluster {
     public ClusterView create(Terminal terminal, List<HostAndPort> addresses, RpcChannels channels) {
         int timeoutSeconds = Math.max(NewNodes.JOIN_TIMEOUT_SECONDS, readyWaiter.timeoutSeconds());
         var newNodes = new NewNodes(options.credentials(), channels, timeoutSeconds);
-        var nodes = identifyNodes(addresses, newNodes);
-        boolean knowSentinels = newNodes.haveConfiguredSentinels(addresses);
-        var layout = Layout.of(List.copyOf(nodes.keySet()), replicasPerMaster);
-        if (!options.isJson()) {
+        var nodeByAddress = identifyNodes(addresses, newNodes);
+        boolean haveConfiguredSentinels = newNodes.haveConfiguredSentinels(addresses);
+        var layout = Layout.of(List.copyOf(nodeByAddress.keySet()), replicasPerMaster);
+        if (!options.isJsonOutput()) {
             showLayout(terminal, layout);
         }
         if (!approval.confirm(terminal, "Create this cluster?")) {
             return null;
         }
-        var first = nodes.firstEntry().getValue();
-        var sentinels = knowSentinels
+        var firstNode = nodeByAddress.firstEntry().getValue();
+        var sentinels = haveConfiguredSentinels
                 ? options.findSentinels(addresses.getFirst(), channels)
-                : new Sentinels(List.of(newNodes.startFirstSentinel(first)), options.credentials(), channels);
+                : new Sentinels(List.of(newNodes.startFirstSentinel(firstNode)), options.credentials(), channels);
         var reply = sentinels.propose(
                 Proposal.newBuilder()
-                        .setCreate(createClusterProposal(layout, nodes))
+                        .setCreate(createClusterProposal(layout, nodeByAddress))
                         .build(),
                 timeoutSeconds);
         if (!reply.getAccepted()) {
             throw new OperatorException("the sentinels refused: " + reply.getReason());
         }
-        if (!knowSentinels) {
-            newNodes.introduceToCluster(first, nodes.values().stream().skip(1).toList(), reply.getMap());
+        if (!haveConfiguredSentinels) {
+            newNodes.introduceToCluster(
+                    firstNode, nodeByAddress.values().stream().skip(1).toList(), reply.getMap());
         }
         return readyWaiter.awaitReady(sentinels::readMap, channels, options.progressPrinter(terminal));
     }
@@ -95,28 +96,28 @@ public final class NewCluster {
         if (new HashSet<>(addresses).size() < addresses.size()) {
             throw new OperatorException("a node is named twice");
         }
-        var nodes = new LinkedHashMap<HostAndPort, NodeEntry>();
-        var entries = Parallel.askAll(addresses, newNodes::identify);
+        var nodeByAddress = new LinkedHashMap<HostAndPort, NodeEntry>();
+        var entries = Parallel.mapInParallel(addresses, newNodes::validateAndDescribeNode);
         for (int i = 0; i < addresses.size(); i++) {
-            nodes.put(addresses.get(i), entries.get(i));
+            nodeByAddress.put(addresses.get(i), entries.get(i));
         }
-        if (nodes.values().stream().map(NodeEntry::getId).distinct().count() < nodes.size()) {
+        if (nodeByAddress.values().stream().map(NodeEntry::getId).distinct().count() < nodeByAddress.size()) {
             throw new OperatorException("two of these addresses are the same node");
         }
-        return nodes;
+        return nodeByAddress;
     }
 
     private static void showLayout(Terminal terminal, Layout layout) {
         var table = new TextTable("shard", "master", "slots", ">count", "replicas");
         for (int shard = 0; shard < layout.shards().size(); shard++) {
-            var part = layout.shards().get(shard);
-            var slots = List.of(part.slots());
+            var plannedShard = layout.shards().get(shard);
+            var slots = List.of(plannedShard.slots());
             table.addRow(
                     "shard-" + (shard + 1),
-                    part.master().displayText(),
+                    plannedShard.master().displayText(),
                     SlotRanges.format(slots),
                     SlotRanges.countSlots(slots),
-                    joinAddresses(part.replicas()));
+                    joinAddresses(plannedShard.replicas()));
         }
         table.print(terminal);
         if (layout.countReplicasSharingHosts() > 0) {
@@ -129,14 +130,15 @@ public final class NewCluster {
         return String.join(" ", addresses.stream().map(HostAndPort::displayText).toList());
     }
 
-    private static CreateCluster createClusterProposal(Layout layout, Map<HostAndPort, NodeEntry> nodes) {
-        var creation = CreateCluster.newBuilder();
-        for (var part : layout.shards()) {
-            var shard =
-                    NewShard.newBuilder().setMaster(nodes.get(part.master())).addSlots(part.slots());
-            part.replicas().forEach(replica -> shard.addReplicas(nodes.get(replica)));
-            creation.addShards(shard);
+    private static CreateCluster createClusterProposal(Layout layout, Map<HostAndPort, NodeEntry> nodeByAddress) {
+        var request = CreateCluster.newBuilder();
+        for (var plannedShard : layout.shards()) {
+            var shard = NewShard.newBuilder()
+                    .setMaster(nodeByAddress.get(plannedShard.master()))
+                    .addSlots(plannedShard.slots());
+            plannedShard.replicas().forEach(replica -> shard.addReplicas(nodeByAddress.get(replica)));
+            request.addShards(shard);
         }
-        return creation.build();
+        return request.build();
     }
 }

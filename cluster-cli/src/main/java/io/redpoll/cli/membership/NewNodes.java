@@ -40,22 +40,22 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Asks a node for its identity.
     ///
     /// @throws OperatorException if it cannot join a cluster, for instance because it has data
-    NodeEntry identify(HostAndPort address) {
-        return identify(address, id -> false);
+    NodeEntry validateAndDescribeNode(HostAndPort address) {
+        return validateAndDescribeNode(address, id -> false);
     }
 
     /// Asks a node who it is.
     ///
-    /// @param isAdded whether the node with this id has already joined in its intended role; such a node may
-    /// have data
+    /// @param isAlreadyInCluster whether the node with this id has already joined in its intended role; such a
+    /// node may have data
     /// @throws OperatorException if it cannot join a cluster
-    NodeEntry identify(HostAndPort address, Predicate<String> isAdded) {
+    NodeEntry validateAndDescribeNode(HostAndPort address, Predicate<String> isAlreadyInCluster) {
         var status = readStatus(address);
         if (!status.getClusterEnabled()) {
             throw new OperatorException(
                     address.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
         }
-        boolean isNew = !isAdded.test(status.getNodeId());
+        boolean isNew = !isAlreadyInCluster.test(status.getNodeId());
         if (isNew && !status.getShardId().isEmpty()) {
             throw new OperatorException(address.displayText() + " is in a cluster already: cluster-cli info "
                     + address.displayText() + " shows it");
@@ -78,12 +78,13 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     ///
     /// @throws OperatorException if only some of the nodes are configured with sentinels
     boolean haveConfiguredSentinels(List<HostAndPort> addresses) {
-        var without = addresses.stream().filter(this::lacksConfiguredSentinels).toList();
-        if (!without.isEmpty() && without.size() < addresses.size()) {
-            throw new OperatorException(without.getFirst().displayText()
+        var nodesWithoutSentinels =
+                addresses.stream().filter(this::lacksConfiguredSentinels).toList();
+        if (!nodesWithoutSentinels.isEmpty() && nodesWithoutSentinels.size() < addresses.size()) {
+            throw new OperatorException(nodesWithoutSentinels.getFirst().displayText()
                     + " knows no sentinels, others do: start it with --cluster-sentinels HOST:PORT …");
         }
-        return without.isEmpty();
+        return nodesWithoutSentinels.isEmpty();
     }
 
     private boolean lacksConfiguredSentinels(HostAndPort address) {
@@ -104,26 +105,26 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Makes a node run the first sentinel.
     ///
     /// @return the address of that sentinel
-    HostAndPort startFirstSentinel(NodeEntry first) {
-        channels.rememberNodes(List.of(first));
+    HostAndPort startFirstSentinel(NodeEntry firstNode) {
+        channels.rememberEmbeddedSentinelHosts(List.of(firstNode));
         try {
-            var sentinel = joiningStub(first)
+            var sentinel = joiningStub(firstNode)
                     .begin(BeginRequest.newBuilder()
-                            .setAskedHost(first.getHost())
+                            .setAskedHost(firstNode.getHost())
                             .build());
             return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(
-                    HostAndPort.of(first).displayText() + " cannot run a sentinel: " + RpcChannels.failureReason(e));
+            throw new OperatorException(HostAndPort.of(firstNode).displayText() + " cannot run a sentinel: "
+                    + RpcChannels.failureReason(e));
         }
     }
 
     /// Makes a node of a cluster run a sentinel that joins the group.
     ///
     /// @return the address of that sentinel
-    HostAndPort startSentinelOn(NodeEntry node, List<GroupPeer> group) {
+    HostAndPort startSentinelOn(NodeEntry node, List<GroupPeer> groupMembers) {
         var request = HostRequest.newBuilder().setAskedHost(node.getHost());
-        group.forEach(peer -> request.addOthers(
+        groupMembers.forEach(peer -> request.addOthers(
                 SentinelEntry.newBuilder().setHost(peer.getHost()).setPort(peer.getPort())));
         try {
             var sentinel = joiningStub(node).host(request.build());
@@ -137,13 +138,13 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Gives the address of a node of the cluster to other nodes, so that they join it.
     ///
     /// @param map the cluster map; if it lists a node, that node need not ask the sentinels to add it
-    void introduceToCluster(NodeEntry first, Collection<NodeEntry> others, ClusterMap map) {
+    void introduceToCluster(NodeEntry clusterMember, Collection<NodeEntry> joiningNodes, ClusterMap map) {
         var request = JoinRequest.newBuilder()
-                .setHost(first.getHost())
-                .setPort(first.getPeerPort())
+                .setHost(clusterMember.getHost())
+                .setPort(clusterMember.getPeerPort())
                 .setMap(map)
                 .build();
-        Parallel.askAll(others, other -> sendJoinRequest(other, request));
+        Parallel.mapInParallel(joiningNodes, other -> sendJoinRequest(other, request));
     }
 
     private JoinReply sendJoinRequest(NodeEntry node, JoinRequest request) {
@@ -160,7 +161,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     }
 
     private JoiningBlockingStub joiningStub(NodeEntry node) {
-        return JoiningGrpc.newBlockingStub(channels.toNode(channels.address(node)))
+        return JoiningGrpc.newBlockingStub(channels.channelToNode(channels.connectAddressOf(node)))
                 .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
     }
 }

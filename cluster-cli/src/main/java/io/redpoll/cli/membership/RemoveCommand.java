@@ -34,60 +34,60 @@ public final class RemoveCommand implements Callable<Integer> {
     private String nodeAddressOrId = "";
 
     @Mixin
-    private MoveOptions options = new MoveOptions();
+    private MoveOptions moveOptions = new MoveOptions();
 
     public RemoveCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
-    public RemoveCommand(Terminal terminal, MoveOptions options, String nodeAddressOrId) {
+    public RemoveCommand(Terminal terminal, MoveOptions moveOptions, String nodeAddressOrId) {
         this(terminal);
-        this.options = options;
+        this.moveOptions = moveOptions;
         this.nodeAddressOrId = nodeAddressOrId;
     }
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(options.clusterOptions().credentials())) {
+        try (var channels = new RpcChannels(moveOptions.clusterOptions().credentials())) {
             var seed = AddressParser.isAddress(nodeAddressOrId) ? AddressParser.parse(nodeAddressOrId) : null;
-            var sentinels = options.clusterOptions().findSentinels(seed, channels);
-            var view = options.finishPendingMoves(terminal, sentinels);
-            var leaving = view.findNode(nodeAddressOrId);
-            var shard = view.shardOf(leaving.getId());
-            boolean isLast = shard != null && shard.getReplicasCount() == 0;
-            if (shard != null && isLast && shard.getSlotsCount() > 0) {
-                var others = view.map().getShardsList().stream()
+            var sentinels = moveOptions.clusterOptions().findSentinels(seed, channels);
+            var view = moveOptions.finishPendingMoves(terminal, sentinels);
+            var leavingNode = view.findNode(nodeAddressOrId);
+            var shard = view.shardOf(leavingNode.getId());
+            boolean isLastNodeOfShard = shard != null && shard.getReplicasCount() == 0;
+            if (shard != null && isLastNodeOfShard && shard.getSlotsCount() > 0) {
+                var otherShards = view.map().getShardsList().stream()
                         .filter(other -> !other.equals(shard))
                         .toList();
-                if (others.isEmpty()) {
+                if (otherShards.isEmpty()) {
                     throw new OperatorException("it is the last node of the cluster");
                 }
-                if (!options.confirmAndRun(terminal, view, SlotPlan.drainShard(shard, others))) {
+                if (!moveOptions.confirmAndRun(terminal, view, SlotPlan.drainShard(shard, otherShards))) {
                     return 1;
                 }
             }
-            if (options.isDryRun()) {
-                if (!options.clusterOptions().isJson()) {
-                    showPlan(view, leaving, isLast);
+            if (moveOptions.isDryRun()) {
+                if (!moveOptions.clusterOptions().isJsonOutput()) {
+                    showPlan(view, leavingNode, isLastNodeOfShard);
                 }
                 return 0;
             }
-            var membership = new Membership(options.clusterOptions().credentials(), channels, sentinels);
+            var membership = new Membership(moveOptions.clusterOptions().credentials(), channels, sentinels);
             printResult(
-                    HostAndPort.of(leaving),
+                    HostAndPort.of(leavingNode),
                     membership.removeNode(
-                            view, leaving, options.clusterOptions().progressPrinter(terminal)));
+                            view, leavingNode, moveOptions.clusterOptions().progressPrinter(terminal)));
             return 0;
         }
     }
 
-    private void showPlan(ClusterView view, NodeEntry leaving, boolean isLast) {
-        var address = HostAndPort.of(leaving);
-        var shard = view.shardOf(leaving.getId());
-        if (shard != null && isLast) {
+    private void showPlan(ClusterView view, NodeEntry leavingNode, boolean isLastNodeOfShard) {
+        var address = HostAndPort.of(leavingNode);
+        var shard = view.shardOf(leavingNode.getId());
+        if (shard != null && isLastNodeOfShard) {
             terminal.printLine("%s is the last node of %s, so the shard is removed."
                     .formatted(address.displayText(), shard.getName()));
-        } else if (shard != null && view.isMaster(leaving.getId())) {
+        } else if (shard != null && view.isMaster(leavingNode.getId())) {
             terminal.printLine("%s hands %s over to a replica.".formatted(address.displayText(), shard.getName()));
         }
         if (shard != null && shard.getReplicasCount() == 1) {
@@ -98,7 +98,7 @@ public final class RemoveCommand implements Callable<Integer> {
     }
 
     private void printResult(HostAndPort address, @Nullable String resetError) {
-        if (options.clusterOptions().isJson()) {
+        if (moveOptions.clusterOptions().isJsonOutput()) {
             Json.print(
                     terminal,
                     Json.newObject().put("removed", address.displayText()).put("reset", resetError == null));

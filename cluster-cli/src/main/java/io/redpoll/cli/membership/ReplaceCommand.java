@@ -28,7 +28,7 @@ public final class ReplaceCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Parameters(index = "0", paramLabel = "OLD", description = "HOST:PORT of a node, or the beginning of its ID.")
-    private String oldNode = "";
+    private String oldNodeAddressOrId = "";
 
     @Parameters(index = "1", paramLabel = "NEW", description = "HOST:PORT of an empty node.")
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -48,23 +48,26 @@ public final class ReplaceCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
             var sentinels = options.findSentinels(
-                    AddressParser.isAddress(oldNode) ? AddressParser.parse(oldNode) : null, channels);
+                    AddressParser.isAddress(oldNodeAddressOrId) ? AddressParser.parse(oldNodeAddressOrId) : null,
+                    channels);
             var membership = new Membership(options.credentials(), channels, sentinels);
-            var before = sentinels.mapOnlyView();
-            var shard = before.requireShardOf(oldNode);
-            var leaving = before.findNode(oldNode);
-            var id = membership.addNode(newNodeAddress, shard.getMaster(), readyWaiter);
-            if (id.equals(leaving.getId())) {
-                throw new OperatorException(oldNode + " and " + newNodeAddress.displayText() + " are the same node");
+            var viewBeforeReplace = sentinels.viewWithoutStatuses();
+            var shard = viewBeforeReplace.requireShardOf(oldNodeAddressOrId);
+            var leavingNode = viewBeforeReplace.findNode(oldNodeAddressOrId);
+            var newNodeId = membership.addNode(newNodeAddress, shard.getMaster(), readyWaiter);
+            if (newNodeId.equals(leavingNode.getId())) {
+                throw new OperatorException(
+                        oldNodeAddressOrId + " and " + newNodeAddress.displayText() + " are the same node");
             }
-            var resetError = membership.removeNode(sentinels.mapOnlyView(), leaving, options.progressPrinter(terminal));
-            if (options.isJson()) {
+            var resetError = membership.removeNode(
+                    sentinels.viewWithoutStatuses(), leavingNode, options.progressPrinter(terminal));
+            if (options.isJsonOutput()) {
                 Json.print(
                         terminal,
                         Json.newObject()
-                                .put("id", id)
+                                .put("id", newNodeId)
                                 .put("shard", shard.getName())
-                                .put("removed", HostAndPort.of(leaving).displayText())
+                                .put("removed", HostAndPort.of(leavingNode).displayText())
                                 .put("reset", resetError == null));
                 return 0;
             }
@@ -73,12 +76,12 @@ public final class ReplaceCommand implements Callable<Integer> {
                             terminal.styled(Style.GOOD, "[OK]"),
                             newNodeAddress.displayText(),
                             shard.getName(),
-                            HostAndPort.of(leaving).displayText()));
+                            HostAndPort.of(leavingNode).displayText()));
             if (resetError != null) {
                 terminal.printLine("%s %s still has its data: %s"
                         .formatted(
                                 terminal.styled(Style.DOUBTFUL, "[WARN]"),
-                                HostAndPort.of(leaving).displayText(),
+                                HostAndPort.of(leavingNode).displayText(),
                                 resetError));
             }
             return 0;

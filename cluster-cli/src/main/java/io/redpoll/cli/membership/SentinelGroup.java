@@ -61,7 +61,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     List<GroupPeer> readMembers(ClusterMap map) {
         while (true) {
             for (var sentinel : map.getSentinelsList()) {
-                var reply = askForGroup(address(sentinel));
+                var reply = readGroupMembership(address(sentinel));
                 // A sentinel that was removed may still report the old members.
                 if (reply != null && reply.getPeersList().contains(reply.getSelf())) {
                     return reply.getPeersList();
@@ -75,9 +75,9 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     ///
     /// @throws OperatorException if it refuses the login or the call
     @Nullable
-    GroupReply askForGroup(HostAndPort sentinel) {
+    GroupReply readGroupMembership(HostAndPort sentinel) {
         try {
-            return PeersGrpc.newBlockingStub(channels.toSentinel(sentinel))
+            return PeersGrpc.newBlockingStub(channels.channelToSentinel(sentinel))
                     .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
@@ -96,35 +96,37 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     ReleaseReply releaseFromGroup(HostAndPort sentinel, List<GroupPeer> members) {
         while (true) {
             try {
-                return AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinel))
+                return AttachmentGrpc.newBlockingStub(channels.channelToSentinel(sentinel))
                         .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .release(ReleaseRequest.newBuilder()
                                 .setAskedHost(sentinel.host())
                                 .addAllGroup(members)
                                 .build());
             } catch (StatusRuntimeException e) {
-                pauseIfStarting(sentinel, e);
+                sleepIfUnavailableElseThrow(sentinel, e);
             }
         }
     }
 
     /// Tells a sentinel that has left its former group (see `releaseFromGroup`) the members of its new group.
-    void enterGroup(HostAndPort sentinel, Collection<GroupPeer> others) {
+    void enterGroup(HostAndPort sentinel, Collection<GroupPeer> otherMembers) {
         while (true) {
             try {
-                var ignored = AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinel))
+                var ignored = AttachmentGrpc.newBlockingStub(channels.channelToSentinel(sentinel))
                         .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .enter(EnterRequest.newBuilder().addAllOthers(others).build());
+                        .enter(EnterRequest.newBuilder()
+                                .addAllOthers(otherMembers)
+                                .build());
                 return;
             } catch (StatusRuntimeException e) {
-                pauseIfStarting(sentinel, e);
+                sleepIfUnavailableElseThrow(sentinel, e);
             }
         }
     }
 
     /// Waits before a retry if the failure may mean that the sentinel is still starting: it then answers no calls, or
     /// only some. Throws for any other failure.
-    private void pauseIfStarting(HostAndPort sentinel, StatusRuntimeException failure) {
+    private void sleepIfUnavailableElseThrow(HostAndPort sentinel, StatusRuntimeException failure) {
         if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE || PeerErrors.isAccessDenied(failure)) {
             throw new OperatorException(
                     "sentinel " + sentinel.displayText() + " refuses: " + RpcChannels.failureReason(failure));
@@ -135,25 +137,28 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
 
     /// Waits until all of these sentinels are in the group and in the cluster map.
     ///
-    /// @param map supplies the newest cluster map
-    void awaitMembers(Collection<HostAndPort> sentinels, Supplier<ClusterMap> map) {
+    /// @param mapReader supplies the newest cluster map
+    void awaitMembers(Collection<HostAndPort> sentinels, Supplier<ClusterMap> mapReader) {
         while (true) {
             String reason;
             try {
-                var now = map.get();
-                var listed = now.getSentinelsList().stream()
+                var currentMap = mapReader.get();
+                var sentinelsInMap = currentMap.getSentinelsList().stream()
                         .map(SentinelGroup::address)
                         .toList();
-                var members =
-                        readMembers(now).stream().map(SentinelGroup::address).toList();
-                var missing = sentinels.stream()
-                        .filter(sentinel -> !listed.contains(sentinel) || !members.contains(sentinel))
+                var members = readMembers(currentMap).stream()
+                        .map(SentinelGroup::address)
                         .toList();
-                if (missing.isEmpty()) {
+                var missingSentinels = sentinels.stream()
+                        .filter(sentinel -> !sentinelsInMap.contains(sentinel) || !members.contains(sentinel))
+                        .toList();
+                if (missingSentinels.isEmpty()) {
                     return;
                 }
                 reason = "these sentinels are still not in the group: "
-                        + missing.stream().map(HostAndPort::displayText).toList() + ". Their logs say why";
+                        + missingSentinels.stream()
+                                .map(HostAndPort::displayText)
+                                .toList() + ". Their logs say why";
             } catch (OperatorException silent) {
                 reason = String.valueOf(silent.getMessage());
             }
@@ -162,23 +167,23 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     }
 
     /// Keeps only these sentinels in the group, and removes all other members.
-    void keepOnlyMembers(List<HostAndPort> sentinels) {
+    void removeAllMembersExcept(List<HostAndPort> keptSentinels) {
         var request = KeepRequest.newBuilder();
-        sentinels.forEach(sentinel -> request.addMembers(toPeer(sentinel)));
+        keptSentinels.forEach(sentinel -> request.addMembers(toPeer(sentinel)));
         while (true) {
-            String reason;
+            String failureReason;
             try {
-                reason = AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinels.getFirst()))
+                failureReason = AttachmentGrpc.newBlockingStub(channels.channelToSentinel(keptSentinels.getFirst()))
                         .withDeadlineAfter(CHANGE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .keep(request.build())
                         .getRefusal();
             } catch (StatusRuntimeException e) {
-                reason = RpcChannels.failureReason(e);
+                failureReason = RpcChannels.failureReason(e);
             }
-            if (reason.isEmpty()) {
+            if (failureReason.isEmpty()) {
                 return;
             }
-            deadline.sleepOrThrow("the other sentinels are still in the group: " + reason);
+            deadline.sleepOrThrow("the other sentinels are still in the group: " + failureReason);
         }
     }
 
@@ -193,7 +198,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
 
     private long readMapVersion(NodeEntry node) {
         try {
-            return ShardGrpc.newBlockingStub(channels.toNode(channels.address(node)))
+            return ShardGrpc.newBlockingStub(channels.channelToNode(channels.connectAddressOf(node)))
                     .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .status(StatusRequest.newBuilder().setWithMap(true).build())
                     .getMap()

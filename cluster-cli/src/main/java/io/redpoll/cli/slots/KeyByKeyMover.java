@@ -25,7 +25,7 @@ final class KeyByKeyMover {
     private static final int TIMEOUT_MS = 60_000;
 
     /// The number of attempts. Retries are needed because a key may be written while the last keys are being moved.
-    private static final int ATTEMPTS_MAX = 10;
+    private static final int SLOT_HANDOVER_ATTEMPTS_MAX = 10;
 
     private final ClusterView view;
     private final Credentials credentials;
@@ -37,49 +37,52 @@ final class KeyByKeyMover {
 
     /// @throws OperatorException if a slot could not be moved; others may have been moved
     void executePlan(SlotPlan plan) {
-        var left = new ConcurrentLinkedQueue<>(plan.steps());
+        var pendingSteps = new ConcurrentLinkedQueue<>(plan.steps());
         try (var tasks = new Tasks<Boolean>()) {
             for (int i = 0; i < Math.min(PARALLEL_SLOTS_MAX, plan.steps().size()); i++) {
-                tasks.submit(() -> moveQueuedSlots(left));
+                tasks.submit(() -> moveQueuedSlots(pendingSteps));
             }
             tasks.awaitAll(() -> {});
         }
     }
 
     private boolean moveQueuedSlots(Queue<Step> pendingSteps) {
-        Map<String, ServerConnection> clients = new HashMap<>();
+        Map<String, ServerConnection> connectionByNodeId = new HashMap<>();
         try {
             for (var step = pendingSteps.poll(); step != null && !Thread.interrupted(); step = pendingSteps.poll()) {
                 moveSlot(
                         step,
-                        connectionTo(clients, step.source().getMaster()),
-                        connectionTo(clients, step.target().getMaster()));
+                        connectionTo(connectionByNodeId, step.source().getMaster()),
+                        connectionTo(connectionByNodeId, step.target().getMaster()));
             }
             return true;
         } catch (OperatorException e) {
             pendingSteps.clear();
             throw e;
         } finally {
-            clients.values().forEach(ServerConnection::close);
+            connectionByNodeId.values().forEach(ServerConnection::close);
         }
     }
 
-    private ServerConnection connectionTo(Map<String, ServerConnection> clients, String node) {
-        return clients.computeIfAbsent(node, id -> new ServerConnection(view.address(id), credentials));
+    private ServerConnection connectionTo(Map<String, ServerConnection> connectionByNodeId, String nodeId) {
+        return connectionByNodeId.computeIfAbsent(nodeId, id -> new ServerConnection(view.address(id), credentials));
     }
 
     private void moveSlot(Step step, ServerConnection source, ServerConnection target) {
         var slot = Integer.toString(step.slot());
-        var from = step.source().getMaster();
-        var to = step.target().getMaster();
-        requireNoError(step, call(target, "CLUSTER", "SETSLOT", slot, "IMPORTING", from));
-        requireNoError(step, call(source, "CLUSTER", "SETSLOT", slot, "MIGRATING", to));
+        var sourceMasterId = step.source().getMaster();
+        var targetMasterId = step.target().getMaster();
+        requireNoError(step, call(target, "CLUSTER", "SETSLOT", slot, "IMPORTING", sourceMasterId));
+        requireNoError(step, call(source, "CLUSTER", "SETSLOT", slot, "MIGRATING", targetMasterId));
         for (int attempt = 1; ; attempt++) {
-            for (var found = nextKeysInSlot(source, slot); !found.isEmpty(); found = nextKeysInSlot(source, slot)) {
-                requireNoError(step, source.callBytes(2 * TIMEOUT_MS, migrateCommand(target.address(), found)));
+            for (var keyBatch = nextKeysInSlot(source, slot);
+                    !keyBatch.isEmpty();
+                    keyBatch = nextKeysInSlot(source, slot)) {
+                requireNoError(
+                        step, source.callForBinaryReply(2 * TIMEOUT_MS, migrateCommand(target.address(), keyBatch)));
             }
-            var reply = call(source, "CLUSTER", "SETSLOT", slot, "NODE", to);
-            if (attempt == ATTEMPTS_MAX || !isError(reply)) {
+            var reply = call(source, "CLUSTER", "SETSLOT", slot, "NODE", targetMasterId);
+            if (attempt == SLOT_HANDOVER_ATTEMPTS_MAX || !isError(reply)) {
                 requireNoError(step, reply);
                 return;
             }
@@ -87,7 +90,7 @@ final class KeyByKeyMover {
     }
 
     private static @Nullable Object call(ServerConnection client, String... words) {
-        return client.callBytes(
+        return client.callForBinaryReply(
                 2 * TIMEOUT_MS,
                 List.of(words).stream().map(word -> word.getBytes(UTF_8)).toList());
     }
@@ -95,8 +98,8 @@ final class KeyByKeyMover {
     private static List<byte[]> nextKeysInSlot(ServerConnection source, String slot) {
         var keys = new ArrayList<byte[]>();
         if (call(source, "CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(KEYS_PER_MIGRATE))
-                instanceof List<?> found) {
-            found.forEach(key -> keys.add((byte[]) key));
+                instanceof List<?> keysReply) {
+            keysReply.forEach(key -> keys.add((byte[]) key));
         }
         return keys;
     }

@@ -13,27 +13,27 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param slotRanges each range as `first-last`
 /// @param targetNodeId id of the node that gets the slots
-/// @param message why it has ended, if it has failed or was cancelled
+/// @param failureMessage why it has ended, if it has failed or was cancelled
 record Migration(
         String name,
         String slotRanges,
         String targetNodeId,
         String state,
-        String message,
-        long slotsLeft,
-        long keysMoved) {
+        String failureMessage,
+        long remainingSlotCount,
+        long movedKeyCount) {
     /// The migrations that a master has begun, the latest first; none if it does not know the command.
-    static List<Migration> readAll(ServerConnection master) {
-        return master.call(List.of("CLUSTER", "GETSLOTMIGRATIONS")) instanceof List<?> all
-                ? all.stream().map(Migration::parse).toList()
+    static List<Migration> readAll(ServerConnection masterConnection) {
+        return masterConnection.call(List.of("CLUSTER", "GETSLOTMIGRATIONS")) instanceof List<?> migrationReplies
+                ? migrationReplies.stream().map(Migration::parse).toList()
                 : List.of();
     }
 
     private static Migration parse(@Nullable Object reply) {
         Map<String, @Nullable Object> fields = new HashMap<>();
-        if (reply instanceof List<?> flat) {
-            for (int i = 0; i + 1 < flat.size(); i += 2) {
-                fields.put(String.valueOf(flat.get(i)), flat.get(i + 1));
+        if (reply instanceof List<?> namesAndValues) {
+            for (int i = 0; i + 1 < namesAndValues.size(); i += 2) {
+                fields.put(String.valueOf(namesAndValues.get(i)), namesAndValues.get(i + 1));
             }
         }
         return new Migration(
@@ -50,9 +50,9 @@ record Migration(
         return field instanceof Long value ? value : 0;
     }
 
-    boolean movesSlotsTo(BitSet wanted, String node) {
-        return targetNodeId.equals(node)
-                && slotRanges.equals(SlotRanges.fromBitSet(wanted).stream()
+    boolean movesExactlySlotsTo(BitSet slots, String nodeId) {
+        return targetNodeId.equals(nodeId)
+                && slotRanges.equals(SlotRanges.fromBitSet(slots).stream()
                         .map(range -> range.getFirst() + "-" + range.getLast())
                         .collect(Collectors.joining(" ")));
     }

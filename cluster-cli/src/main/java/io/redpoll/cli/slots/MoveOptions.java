@@ -34,18 +34,18 @@ public final class MoveOptions {
             names = "--max-rate",
             paramLabel = "MB",
             description = "How many megabytes of keys each master sends in a second at most (default: no limit).")
-    private int megabytesPerSecond = SlotMover.NO_RATE_LIMIT;
+    private int megabytesPerSecondMax = SlotMover.NO_RATE_LIMIT;
 
     @Mixin
     private ClusterOptions clusterOptions = new ClusterOptions();
 
     /// Options for a command that is not started from the command line. It does not ask for confirmation.
-    public static MoveOptions of(ClusterOptions cluster, boolean isDryRun) {
-        var moves = new MoveOptions();
-        moves.approval = Approval.alreadyGiven();
-        moves.isDryRun = isDryRun;
-        moves.clusterOptions = cluster;
-        return moves;
+    public static MoveOptions of(ClusterOptions clusterOptions, boolean isDryRun) {
+        var moveOptions = new MoveOptions();
+        moveOptions.approval = Approval.alreadyGiven();
+        moveOptions.isDryRun = isDryRun;
+        moveOptions.clusterOptions = clusterOptions;
+        return moveOptions;
     }
 
     public ClusterOptions clusterOptions() {
@@ -60,46 +60,46 @@ public final class MoveOptions {
     ///
     /// @return the cluster afterwards
     public ClusterView finishPendingMoves(Terminal terminal, Sentinels sentinels) {
-        var before = sentinels.mapOnlyView();
+        var initialView = sentinels.viewWithoutStatuses();
         if (isDryRun) {
-            if (!clusterOptions.isJson()
-                    && before.map().getMovesCount() + before.map().getTransfersCount() > 0) {
+            if (!clusterOptions.isJsonOutput()
+                    && initialView.map().getMovesCount() + initialView.map().getTransfersCount() > 0) {
                 terminal.printLine("Some slots are moving already. These come first, and the plan is then made again");
             }
-            return before;
+            return initialView;
         }
-        var view = awaitMigrations(terminal, before) ? sentinels.newestMapOnlyView() : before;
-        var unfinished = SlotPlan.ofUnfinishedMoves(view.map());
-        if (unfinished.steps().isEmpty()) {
+        var view = waitIfMigrationsRunning(terminal, initialView) ? sentinels.newestViewWithoutStatuses() : initialView;
+        var unfinishedMoves = SlotPlan.ofUnfinishedMoves(view.map());
+        if (unfinishedMoves.steps().isEmpty()) {
             return view;
         }
-        if (!clusterOptions.isJson()) {
+        if (!clusterOptions.isJsonOutput()) {
             terminal.printLine("%d slots are only partly moved; these come first"
-                    .formatted(unfinished.steps().size()));
+                    .formatted(unfinishedMoves.steps().size()));
         }
-        new KeyByKeyMover(view, clusterOptions.credentials()).executePlan(unfinished);
-        return sentinels.newestMapOnlyView();
+        new KeyByKeyMover(view, clusterOptions.credentials()).executePlan(unfinishedMoves);
+        return sentinels.newestViewWithoutStatuses();
     }
 
     /// Waits for migrations that other commands have started.
     ///
     /// @return whether there were any
-    private boolean awaitMigrations(Terminal terminal, ClusterView view) {
+    private boolean waitIfMigrationsRunning(Terminal terminal, ClusterView view) {
         var masters = view.map().getShardsList().stream()
                 .map(shard -> view.address(shard.getMaster()))
                 .toList();
         for (boolean hasWaited = false; ; hasWaited = true) {
-            var running = Parallel.askAll(masters, this::runningMigrations).stream()
+            var activeMigrations = Parallel.mapInParallel(masters, this::runningMigrations).stream()
                     .flatMap(List::stream)
                     .toList();
-            if (running.isEmpty()) {
+            if (activeMigrations.isEmpty()) {
                 return hasWaited;
             }
-            if (!clusterOptions.isJson()) {
+            if (!clusterOptions.isJsonOutput()) {
                 terminal.showProgress(
                         "%s slots are moving already. Waiting for them; CLUSTER CANCELSLOTMIGRATIONS would cancel them"
-                                .formatted(Terminal.formatNumber(running.stream()
-                                        .mapToLong(Migration::slotsLeft)
+                                .formatted(Terminal.formatNumber(activeMigrations.stream()
+                                        .mapToLong(Migration::remainingSlotCount)
                                         .sum())));
             }
             Pause.sleep(POLL_INTERVAL);
@@ -126,10 +126,10 @@ public final class MoveOptions {
 
     /// Shows a plan, and carries it out after confirmation.
     ///
-    /// @param advice what the operator can do if some slots could not be moved
+    /// @param adviceOnFailure what the operator can do if some slots could not be moved
     /// @return whether everything is as planned
-    boolean confirmAndRun(Terminal terminal, ClusterView view, SlotPlan plan, String advice) {
-        if (!clusterOptions.isJson()) {
+    boolean confirmAndRun(Terminal terminal, ClusterView view, SlotPlan plan, String adviceOnFailure) {
+        if (!clusterOptions.isJsonOutput()) {
             showPlan(terminal, plan);
         }
         if (isDryRun) {
@@ -139,14 +139,14 @@ public final class MoveOptions {
         if (!plan.steps().isEmpty() && !approval.confirm(terminal, "Move these slots?")) {
             return false;
         }
-        long beganNs = System.nanoTime();
-        long keys;
+        long startNs = System.nanoTime();
+        long movedKeyCount;
         try {
-            keys = executePlan(terminal, view, plan);
+            movedKeyCount = executePlan(terminal, view, plan);
         } catch (OperatorException failure) {
-            throw new OperatorException(failure.getMessage() + ". " + advice);
+            throw new OperatorException(failure.getMessage() + ". " + adviceOnFailure);
         }
-        printResult(terminal, plan, keys, (System.nanoTime() - beganNs) / 1_000_000);
+        printResult(terminal, plan, movedKeyCount, (System.nanoTime() - startNs) / 1_000_000);
         return true;
     }
 
@@ -166,49 +166,51 @@ public final class MoveOptions {
     }
 
     private long executePlan(Terminal terminal, ClusterView view, SlotPlan plan) {
-        var mover = new SlotMover(view, clusterOptions.credentials(), megabytesPerSecond);
-        int all = plan.steps().size();
-        long beganNs = System.nanoTime();
+        var mover = new SlotMover(view, clusterOptions.credentials(), megabytesPerSecondMax);
+        int totalSlotCount = plan.steps().size();
+        long startNs = System.nanoTime();
         mover.executePlan(plan, () -> {
-            if (!clusterOptions.isJson() && all > 0) {
-                terminal.showProgress(progressText(mover, all, (System.nanoTime() - beganNs) / 1e9));
+            if (!clusterOptions.isJsonOutput() && totalSlotCount > 0) {
+                terminal.showProgress(progressText(mover, totalSlotCount, (System.nanoTime() - startNs) / 1e9));
             }
         });
         return mover.movedKeyCount();
     }
 
-    private static String progressText(SlotMover mover, int totalSlots, double seconds) {
-        int done = mover.movedSlotCount();
-        String bar = "#".repeat(20 * done / totalSlots) + ".".repeat(20 - 20 * done / totalSlots);
-        String left =
-                done == 0 || done == totalSlots ? "" : ", %.0f s left".formatted(seconds / done * (totalSlots - done));
+    private static String progressText(SlotMover mover, int totalSlots, double elapsedSeconds) {
+        int movedSlotCount = mover.movedSlotCount();
+        String bar = "#".repeat(20 * movedSlotCount / totalSlots) + ".".repeat(20 - 20 * movedSlotCount / totalSlots);
+        String timeLeftText = movedSlotCount == 0 || movedSlotCount == totalSlots
+                ? ""
+                : ", %.0f s left".formatted(elapsedSeconds / movedSlotCount * (totalSlots - movedSlotCount));
         return "[%s] %s of %s slots, %s keys%s"
                 .formatted(
                         bar,
-                        Terminal.formatNumber(done),
+                        Terminal.formatNumber(movedSlotCount),
                         Terminal.formatNumber(totalSlots),
                         Terminal.formatNumber(mover.movedKeyCount()),
-                        left);
+                        timeLeftText);
     }
 
-    private void printResult(Terminal terminal, SlotPlan plan, long keys, long milliseconds) {
-        if (clusterOptions.isJson()) {
+    private void printResult(Terminal terminal, SlotPlan plan, long movedKeyCount, long elapsedMs) {
+        if (clusterOptions.isJsonOutput()) {
             var result = Json.newObject();
-            var moves = result.putArray("moves");
+            var movesJson = result.putArray("moves");
             plan.slotsBySourceAndTarget()
-                    .forEach((shards, slots) -> moves.addObject()
+                    .forEach((shards, slots) -> movesJson
+                            .addObject()
                             .put("from", shards.getFirst())
                             .put("to", shards.getLast())
                             .put("count", slots.cardinality())
                             .put("slots", SlotRanges.format(SlotRanges.fromBitSet(slots))));
-            Json.print(terminal, result.put("keys", keys).put("milliseconds", milliseconds));
+            Json.print(terminal, result.put("keys", movedKeyCount).put("milliseconds", elapsedMs));
         } else if (!isDryRun && !plan.steps().isEmpty()) {
             terminal.printLine("%s %s slots with %s keys moved in %.1f s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             Terminal.formatNumber(plan.steps().size()),
-                            Terminal.formatNumber(keys),
-                            milliseconds / 1e3));
+                            Terminal.formatNumber(movedKeyCount),
+                            elapsedMs / 1e3));
         }
     }
 }

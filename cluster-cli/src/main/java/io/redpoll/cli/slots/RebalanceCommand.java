@@ -40,7 +40,7 @@ public final class RebalanceCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     /// What is distributed evenly.
     public enum Measure {
@@ -57,36 +57,36 @@ public final class RebalanceCommand implements Callable<Integer> {
                 "What to distribute evenly (default: slots).",
                 "load: the mean of their shares of keys, bytes and CPU time"
             })
-    private Measure measure = Measure.SLOTS;
+    private Measure balanceMeasure = Measure.SLOTS;
 
     @Mixin
-    private MoveOptions options = new MoveOptions();
+    private MoveOptions moveOptions = new MoveOptions();
 
     public RebalanceCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
-    public RebalanceCommand(Terminal terminal, MoveOptions options, Measure measure) {
+    public RebalanceCommand(Terminal terminal, MoveOptions moveOptions, Measure balanceMeasure) {
         this(terminal);
-        this.options = options;
-        this.measure = measure;
+        this.moveOptions = moveOptions;
+        this.balanceMeasure = balanceMeasure;
     }
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(options.clusterOptions().credentials())) {
-            var view = options.finishPendingMoves(
-                    terminal, options.clusterOptions().findSentinels(seed.address(), channels));
+        try (var channels = new RpcChannels(moveOptions.clusterOptions().credentials())) {
+            var view = moveOptions.finishPendingMoves(
+                    terminal, moveOptions.clusterOptions().findSentinels(seedNode.address(), channels));
             var shards = view.map().getShardsList();
-            var plan = measure == Measure.SLOTS
+            var plan = balanceMeasure == Measure.SLOTS
                     ? SlotPlan.rebalance(shards)
                     : SlotPlan.rebalance(shards, slotWeights(readClusterLoads(view, channels)));
-            return options.confirmAndRun(terminal, view, plan) ? 0 : 1;
+            return moveOptions.confirmAndRun(terminal, view, plan) ? 0 : 1;
         }
     }
 
     private long[] slotWeights(SlotLoads loads) {
-        return switch (measure) {
+        return switch (balanceMeasure) {
             case SLOTS -> throw new IllegalStateException();
             case KEYS -> loads.keyCounts();
             case BYTES -> loads.byteCounts();
@@ -99,14 +99,14 @@ public final class RebalanceCommand implements Callable<Integer> {
         for (var shard : view.map().getShardsList()) {
             if (shard.getSlotsCount() > 0) {
                 var master = view.node(shard.getMaster());
-                var reply = readNodeLoads(channels.address(master), channels);
-                boolean isMeasured = reply.getProcessorUsCount() == HashSlot.COUNT && reply.getMeasuredUs() > 0;
+                var reply = readNodeLoads(channels.connectAddressOf(master), channels);
+                boolean hasCpuMeasurements = reply.getProcessorUsCount() == HashSlot.COUNT && reply.getMeasuredUs() > 0;
                 SlotRanges.of(shard.getSlotsList()).stream()
                         .forEach(slot -> loads.set(
                                 slot,
                                 reply.getKeys(slot),
                                 reply.getBytes(slot),
-                                isMeasured ? (double) reply.getProcessorUs(slot) / reply.getMeasuredUs() : 0));
+                                hasCpuMeasurements ? (double) reply.getProcessorUs(slot) / reply.getMeasuredUs() : 0));
             }
         }
         return loads;
@@ -114,7 +114,7 @@ public final class RebalanceCommand implements Callable<Integer> {
 
     private static SlotLoadsReply readNodeLoads(HostAndPort address, RpcChannels channels) {
         try {
-            return SlotBalanceGrpc.newBlockingStub(channels.toNode(address))
+            return SlotBalanceGrpc.newBlockingStub(channels.channelToNode(address))
                     .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
         } catch (StatusRuntimeException e) {

@@ -30,23 +30,23 @@ public final class ReshardCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Option(
             names = "--from",
             split = ",",
             paramLabel = "NODE",
             description = "Nodes of the source shards: HOST:PORT or the beginning of the ID (default: all).")
-    private List<String> sourceNodes = List.of();
+    private List<String> sourceNodeNames = List.of();
 
     @Option(names = "--to", required = true, paramLabel = "NODE", description = "A node of the target shard.")
-    private String targetNode = "";
+    private String targetNodeName = "";
 
     @Option(names = "--slots", required = true, paramLabel = "N", description = "The number of slots.")
-    private int slotCount;
+    private int slotsToMoveCount;
 
     @Mixin
-    private MoveOptions options = new MoveOptions();
+    private MoveOptions moveOptions = new MoveOptions();
 
     public ReshardCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -54,25 +54,32 @@ public final class ReshardCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(options.clusterOptions().credentials())) {
-            var view = options.finishPendingMoves(
-                    terminal, options.clusterOptions().findSentinels(seed.address(), channels));
-            var target = view.requireShardOf(targetNode);
-            var sources = (sourceNodes.isEmpty()
+        try (var channels = new RpcChannels(moveOptions.clusterOptions().credentials())) {
+            var view = moveOptions.finishPendingMoves(
+                    terminal, moveOptions.clusterOptions().findSentinels(seedNode.address(), channels));
+            var targetShard = view.requireShardOf(targetNodeName);
+            var sourceShards = (sourceNodeNames.isEmpty()
                             ? view.map().getShardsList().stream()
-                            : sourceNodes.stream().map(node -> view.requireShardOf(node)))
+                            : sourceNodeNames.stream().map(node -> view.requireShardOf(node)))
                     .distinct()
-                    .filter(shard -> !shard.equals(target))
+                    .filter(shard -> !shard.equals(targetShard))
                     .toList();
-            int available = sources.stream().mapToInt(SlotPlan::slotCount).sum();
-            if (slotCount > available) {
+            int availableSlotCount =
+                    sourceShards.stream().mapToInt(SlotPlan::slotCount).sum();
+            if (slotsToMoveCount > availableSlotCount) {
                 throw new OperatorException(
-                        "%d slots were requested, and there are %d".formatted(slotCount, available));
+                        "%d slots were requested, and there are %d".formatted(slotsToMoveCount, availableSlotCount));
             }
-            var advice = "%s should have %d slots in the end. cluster-cli info shows how many it has now: "
-                            .formatted(target.getName(), SlotPlan.slotCount(target) + slotCount)
+            var adviceOnFailure = "%s should have %d slots in the end. cluster-cli info shows how many it has now: "
+                            .formatted(targetShard.getName(), SlotPlan.slotCount(targetShard) + slotsToMoveCount)
                     + "run the command again with the difference as --slots";
-            return options.confirmAndRun(terminal, view, SlotPlan.reshard(sources, target, slotCount), advice) ? 0 : 1;
+            return moveOptions.confirmAndRun(
+                            terminal,
+                            view,
+                            SlotPlan.reshard(sourceShards, targetShard, slotsToMoveCount),
+                            adviceOnFailure)
+                    ? 0
+                    : 1;
         }
     }
 }

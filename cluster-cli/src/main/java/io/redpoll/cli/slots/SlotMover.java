@@ -31,20 +31,20 @@ final class SlotMover {
 
     private final ClusterView view;
     private final Credentials credentials;
-    private final int megabytesPerSecond;
+    private final int megabytesPerSecondMax;
     private final AtomicLong movedSlotCount = new AtomicLong();
     private final AtomicLong movedKeyCount = new AtomicLong();
 
     /// The migrations that this object has begun.
     private final Queue<Begun> startedMigrations = new ConcurrentLinkedQueue<>();
 
-    private record Begun(HostAndPort source, String name) {}
+    private record Begun(HostAndPort sourceMaster, String migrationName) {}
 
-    /// @param megabytesPerSecond the rate limit for each source; [#NO_RATE_LIMIT] for none
-    SlotMover(ClusterView view, Credentials credentials, int megabytesPerSecond) {
+    /// @param megabytesPerSecondMax the rate limit for each source; [#NO_RATE_LIMIT] for none
+    SlotMover(ClusterView view, Credentials credentials, int megabytesPerSecondMax) {
         this.view = view;
         this.credentials = credentials;
-        this.megabytesPerSecond = megabytesPerSecond;
+        this.megabytesPerSecondMax = megabytesPerSecondMax;
     }
 
     /// Number of slots that have moved.
@@ -60,15 +60,16 @@ final class SlotMover {
     /// @param onProgress called once a second, and at the end
     /// @throws OperatorException if a slot could not be moved; others may have been moved
     void executePlan(SlotPlan plan, Runnable onProgress) {
-        Map<ShardEntry, Map<ShardEntry, BitSet>> bySource = new LinkedHashMap<>();
+        Map<ShardEntry, Map<ShardEntry, BitSet>> slotsBySourceAndTarget = new LinkedHashMap<>();
         for (var step : plan.steps()) {
-            bySource.computeIfAbsent(step.source(), source -> new LinkedHashMap<>())
+            slotsBySourceAndTarget
+                    .computeIfAbsent(step.source(), source -> new LinkedHashMap<>())
                     .computeIfAbsent(step.target(), target -> new BitSet())
                     .set(step.slot());
         }
         try (var _ = new Cleanup(this::cancelMigrations);
                 var tasks = new Tasks<Boolean>()) {
-            bySource.forEach((source, targets) -> tasks.submit(() -> migrateFromSource(source, targets)));
+            slotsBySourceAndTarget.forEach((source, targets) -> tasks.submit(() -> migrateFromSource(source, targets)));
             tasks.awaitAll(onProgress);
             startedMigrations.clear();
         }
@@ -76,37 +77,43 @@ final class SlotMover {
 
     private synchronized void cancelMigrations() {
         for (var migration = startedMigrations.poll(); migration != null; migration = startedMigrations.poll()) {
-            try (var client = new ServerConnection(migration.source, credentials)) {
-                client.call(List.of("CLUSTER", "MIGRATION", "CANCEL", "ID", migration.name));
+            try (var client = new ServerConnection(migration.sourceMaster, credentials)) {
+                client.call(List.of("CLUSTER", "MIGRATION", "CANCEL", "ID", migration.migrationName));
             } catch (OperatorException silent) {
                 // The source does not answer. The next command that moves slots waits for its migrations.
             }
         }
     }
 
-    private boolean migrateFromSource(ShardEntry source, Map<ShardEntry, BitSet> targets) throws InterruptedException {
+    private boolean migrateFromSource(ShardEntry source, Map<ShardEntry, BitSet> slotsByTarget)
+            throws InterruptedException {
         var address = view.address(source.getMaster());
         try (var client = new ServerConnection(address, credentials)) {
-            if (client.call(migrateSlotsCommand(targets)) instanceof String reply && !reply.equals("OK")) {
+            if (client.call(migrateSlotsCommand(slotsByTarget)) instanceof String reply && !reply.equals("OK")) {
                 throw moveFailure(source, reply);
             }
-            var own = ownMigrationNames(Migration.readAll(client), targets);
-            own.forEach(name -> startedMigrations.add(new Begun(address, name)));
-            int all = targets.values().stream().mapToInt(BitSet::cardinality).sum();
-            long slotsBefore = 0;
-            long keysBefore = 0;
+            var ownMigrationNames = namesOfRequestedMigrations(Migration.readAll(client), slotsByTarget);
+            ownMigrationNames.forEach(name -> startedMigrations.add(new Begun(address, name)));
+            int totalSlotCount = slotsByTarget.values().stream()
+                    .mapToInt(BitSet::cardinality)
+                    .sum();
+            long reportedSlotCount = 0;
+            long reportedKeyCount = 0;
             while (true) {
                 var migrations = Migration.readAll(client).stream()
-                        .filter(migration -> own.contains(migration.name()))
+                        .filter(migration -> ownMigrationNames.contains(migration.name()))
                         .toList();
-                requireNoFailure(source, migrations, targets.size());
-                long left = migrations.stream().mapToLong(Migration::slotsLeft).sum();
-                long moved = migrations.stream().mapToLong(Migration::keysMoved).sum();
-                movedSlotCount.addAndGet(all - left - slotsBefore);
-                movedKeyCount.addAndGet(moved - keysBefore);
-                slotsBefore = all - left;
-                keysBefore = moved;
-                if (left == 0) {
+                requireNoFailure(source, migrations, slotsByTarget.size());
+                long remainingSlotCount = migrations.stream()
+                        .mapToLong(Migration::remainingSlotCount)
+                        .sum();
+                long keysMovedSoFar =
+                        migrations.stream().mapToLong(Migration::movedKeyCount).sum();
+                movedSlotCount.addAndGet(totalSlotCount - remainingSlotCount - reportedSlotCount);
+                movedKeyCount.addAndGet(keysMovedSoFar - reportedKeyCount);
+                reportedSlotCount = totalSlotCount - remainingSlotCount;
+                reportedKeyCount = keysMovedSoFar;
+                if (remainingSlotCount == 0) {
                     return true;
                 }
                 TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
@@ -114,9 +121,9 @@ final class SlotMover {
         }
     }
 
-    private List<String> migrateSlotsCommand(Map<ShardEntry, BitSet> targets) {
+    private List<String> migrateSlotsCommand(Map<ShardEntry, BitSet> slotsByTarget) {
         var command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS"));
-        targets.forEach((target, wanted) -> {
+        slotsByTarget.forEach((target, wanted) -> {
             command.add("SLOTSRANGE");
             for (var range : SlotRanges.fromBitSet(wanted)) {
                 command.add(Integer.toString(range.getFirst()));
@@ -124,29 +131,30 @@ final class SlotMover {
             }
             command.addAll(List.of("NODE", target.getMaster()));
         });
-        if (megabytesPerSecond != NO_RATE_LIMIT) {
-            command.addAll(List.of("MAXRATE", Integer.toString(megabytesPerSecond)));
+        if (megabytesPerSecondMax != NO_RATE_LIMIT) {
+            command.addAll(List.of("MAXRATE", Integer.toString(megabytesPerSecondMax)));
         }
         return command;
     }
 
     /// The names of the migrations that this command has started. They are found by slots and target, because other
     /// clients may have started more migrations since.
-    private static Set<String> ownMigrationNames(List<Migration> latestFirst, Map<ShardEntry, BitSet> targets) {
+    private static Set<String> namesOfRequestedMigrations(
+            List<Migration> migrationsNewestFirst, Map<ShardEntry, BitSet> slotsByTarget) {
         var names = new HashSet<String>();
-        targets.forEach((target, wanted) -> latestFirst.stream()
-                .filter(migration -> migration.movesSlotsTo(wanted, target.getMaster()))
+        slotsByTarget.forEach((target, wanted) -> migrationsNewestFirst.stream()
+                .filter(migration -> migration.movesExactlySlotsTo(wanted, target.getMaster()))
                 .findFirst()
                 .ifPresent(migration -> names.add(migration.name())));
         return names;
     }
 
-    private static void requireNoFailure(ShardEntry source, List<Migration> migrations, int count) {
-        if (migrations.size() < count) {
+    private static void requireNoFailure(ShardEntry source, List<Migration> migrations, int expectedCount) {
+        if (migrations.size() < expectedCount) {
             throw moveFailure(source, "its master no longer knows the migration, perhaps because it was restarted");
         }
         migrations.stream().filter(Migration::hasFailed).findFirst().ifPresent(migration -> {
-            throw moveFailure(source, migration.message());
+            throw moveFailure(source, migration.failureMessage());
         });
     }
 

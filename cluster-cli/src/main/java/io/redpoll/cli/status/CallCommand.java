@@ -41,7 +41,7 @@ public final class CallCommand implements Callable<Integer> {
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+    private CommandSpec commandSpec;
 
     @Option(
             names = {"--only-masters", "--cluster-only-masters"},
@@ -58,7 +58,7 @@ public final class CallCommand implements Callable<Integer> {
             paramLabel = "[HOST:PORT] COMMAND",
             description = "The command with its arguments, after any node or sentinel (default: "
                     + ClusterOptions.DEFAULT_NODE_HELP + ").")
-    private List<String> words = List.of();
+    private List<String> seedAndCommandWords = List.of();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -69,49 +69,49 @@ public final class CallCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var command = new ArrayList<>(words);
+        var command = new ArrayList<>(seedAndCommandWords);
         HostAndPort seed =
                 AddressParser.isAddress(command.getFirst()) ? AddressParser.parse(command.removeFirst()) : null;
         if (command.isEmpty()) {
-            throw new CommandLine.ParameterException(spec.commandLine(), "Missing the command to call");
+            throw new CommandLine.ParameterException(commandSpec.commandLine(), "Missing the command to call");
         }
         try (var channels = new RpcChannels(options.credentials())) {
             var view = new ClusterView(options.readMap(seed, channels), Map.of(), Map.of());
-            var replies = Json.newObject();
+            var repliesJson = Json.newObject();
             boolean allSucceeded = true;
             for (var node : selectedNodes(view)) {
                 Object reply = callNode(node, command);
                 allSucceeded &= !(reply instanceof String text && text.startsWith("(error)"));
-                if (options.isJson()) {
-                    replies.putPOJO(node.displayText(), reply);
+                if (options.isJsonOutput()) {
+                    repliesJson.putPOJO(node.displayText(), reply);
                 } else {
                     terminal.printLine(
                             terminal.styled(Style.BOLD, node.displayText() + ":") + " " + formatReply(reply, ""));
                 }
             }
-            if (options.isJson()) {
-                Json.print(terminal, replies);
+            if (options.isJsonOutput()) {
+                Json.print(terminal, repliesJson);
             }
             return allSucceeded ? 0 : 1;
         }
     }
 
     private List<HostAndPort> selectedNodes(ClusterView view) {
-        var called = new ArrayList<HostAndPort>();
+        var selectedAddresses = new ArrayList<HostAndPort>();
         for (var shard : view.map().getShardsList()) {
             if (!callsOnlyReplicas) {
-                called.add(view.address(shard.getMaster()));
+                selectedAddresses.add(view.address(shard.getMaster()));
             }
             if (!callsOnlyMasters) {
-                shard.getReplicasList().forEach(id -> called.add(view.address(id)));
+                shard.getReplicasList().forEach(id -> selectedAddresses.add(view.address(id)));
             }
         }
-        return called;
+        return selectedAddresses;
     }
 
     private @Nullable Object callNode(HostAndPort node, List<String> command) {
-        try (var resp = new ServerConnection(node, options.credentials())) {
-            return resp.call(command);
+        try (var connection = new ServerConnection(node, options.credentials())) {
+            return connection.call(command);
         } catch (OperatorException e) {
             return "(error) " + e.getMessage();
         }

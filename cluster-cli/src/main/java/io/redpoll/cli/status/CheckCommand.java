@@ -32,13 +32,13 @@ public final class CheckCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
             description = "Repeat until there is no problem, for at most this time.")
-    private int waitSeconds;
+    private int waitUntilHealthySeconds;
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -53,7 +53,7 @@ public final class CheckCommand implements Callable<Integer> {
             var findings = checkUntilHealthy(channels);
             boolean isHealthy = isHealthy(findings);
             var advice = rebalancingAdvice(channels);
-            if (options.isJson()) {
+            if (options.isJsonOutput()) {
                 var root = Json.newObject().put("ok", isHealthy);
                 var problems = root.putArray("problems");
                 findings.stream().filter(Finding::isProblem).forEach(finding -> problems.add(finding.text()));
@@ -73,9 +73,9 @@ public final class CheckCommand implements Callable<Integer> {
 
     /// A description of the slots that `cluster-auto-rebalance` moves or would move; empty if there are none.
     private String rebalancingAdvice(RpcChannels channels) {
-        var sentinels = options.findSentinels(seed.address(), channels);
+        var sentinels = options.findSentinels(seedNode.address(), channels);
         return sentinels.addresses().stream()
-                .map(sentinel -> sentinels.askForAdvice(sentinel).getMoves())
+                .map(sentinel -> sentinels.askForRebalanceAdvice(sentinel).getMoves())
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -84,17 +84,18 @@ public final class CheckCommand implements Callable<Integer> {
     /// Repeats the check until there is no problem or the timeout is over, even if the cluster does not answer
     /// or does not exist yet.
     private List<Finding> checkUntilHealthy(RpcChannels channels) {
-        long deadlineNs = System.nanoTime() + Duration.ofSeconds(waitSeconds).toNanos();
+        long deadlineNs =
+                System.nanoTime() + Duration.ofSeconds(waitUntilHealthySeconds).toNanos();
         while (true) {
-            boolean isLast = System.nanoTime() - deadlineNs >= 0;
+            boolean isLastAttempt = System.nanoTime() - deadlineNs >= 0;
             try {
                 var findings = Checkup.examineCluster(
-                        options.findSentinels(seed.address(), channels), options.credentials(), channels);
-                if (isLast || isHealthy(findings)) {
+                        options.findSentinels(seedNode.address(), channels), options.credentials(), channels);
+                if (isLastAttempt || isHealthy(findings)) {
                     return findings;
                 }
             } catch (OperatorException e) {
-                if (isLast) {
+                if (isLastAttempt) {
                     throw e;
                 }
             }
@@ -107,12 +108,12 @@ public final class CheckCommand implements Callable<Integer> {
     }
 
     private void printFinding(Finding finding) {
-        var sign = switch (finding.kind()) {
+        var statusLabel = switch (finding.severity()) {
             case WELL -> terminal.styled(Style.GOOD, "[OK]");
             case WARNING -> terminal.styled(Style.DOUBTFUL, "[WARN]");
             case PROBLEM -> terminal.styled(Style.BAD, "[ERR]");
         };
-        terminal.printLine(sign + " " + finding.text());
+        terminal.printLine(statusLabel + " " + finding.text());
         if (!finding.remedy().isEmpty()) {
             terminal.printLine("      " + finding.remedy());
         }

@@ -41,107 +41,118 @@ public final class Checkup {
     /// The result of one check.
     ///
     /// @param remedy what to do about it, with the command if there is one; empty if there is nothing to do
-    public record Finding(Kind kind, String text, String remedy) {
+    public record Finding(Kind severity, String text, String remedy) {
         public boolean isProblem() {
-            return kind == Kind.PROBLEM;
+            return severity == Kind.PROBLEM;
         }
     }
 
     /// @param mapBySentinel the cluster map of each sentinel; if a sentinel does not answer, `silentSentinels` has
     ///     the reason
-    /// @param refusingSentinels why each sentinel that answers does not accept the login of this tool
+    /// @param sentinelAccessErrors why each sentinel that answers does not accept the login of this tool
     /// @param failoverProblems what the sentinels say prevents a failover
     /// @param slotOwnersByNode by node id: for each slot, the id of the master to which the node redirects
     ///     clients. Nodes that do not answer are missing
     /// @param infoByNode by node id: the fields of INFO that [NodeAlerts] needs
-    /// @param clientPortErrors by node id: why a node that answers the sentinels does not answer clients
-    /// @param refusalByNode by node id: why a node refuses these requests
+    /// @param clientPortErrorByNode by node id: why a node that answers the sentinels does not answer clients
+    /// @param accessErrorByNode by node id: why a node refuses these requests
     private record Evidence(
             ClusterView view,
             Map<HostAndPort, ClusterMap> mapBySentinel,
-            List<String> silentSentinels,
-            Set<String> refusingSentinels,
+            List<String> unreachableSentinelErrors,
+            Set<String> sentinelAccessErrors,
             Set<String> failoverProblems,
             Map<String, List<String>> slotOwnersByNode,
             Map<String, Map<String, String>> infoByNode,
-            Map<String, String> clientPortErrors,
-            Map<String, String> refusalByNode) {
+            Map<String, String> clientPortErrorByNode,
+            Map<String, String> accessErrorByNode) {
         private static final int CLIENT_TIMEOUT_SECONDS_MAX = 5;
 
         /// Asks every sentinel for its cluster map, and every node for its state and its CLUSTER SLOTS.
         static Evidence collect(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
-            var newest = sentinels.readLatestMap();
-            var answers = new ConcurrentHashMap<HostAndPort, ClusterMap>();
-            var reasons = new ConcurrentHashMap<HostAndPort, String>();
-            var refusing = new ConcurrentSkipListSet<String>();
+            var newestMap = sentinels.readLatestMap();
+            var mapByRespondingSentinel = new ConcurrentHashMap<HostAndPort, ClusterMap>();
+            var errorByUnreachableSentinel = new ConcurrentHashMap<HostAndPort, String>();
+            var sentinelAccessErrors = new ConcurrentSkipListSet<String>();
             var failoverProblems = new ConcurrentSkipListSet<String>();
-            Parallel.askAll(sentinels.addresses(), sentinel -> {
+            Parallel.mapInParallel(sentinels.addresses(), sentinel -> {
                 try {
-                    answers.put(sentinel, sentinels.readMapOfSentinel(sentinel));
-                    failoverProblems.addAll(sentinels.askForAdvice(sentinel).getFailoverProblemsList());
+                    mapByRespondingSentinel.put(sentinel, sentinels.readMapOfSentinel(sentinel));
+                    failoverProblems.addAll(
+                            sentinels.askForRebalanceAdvice(sentinel).getFailoverProblemsList());
                 } catch (NoAnswerException e) {
-                    reasons.put(sentinel, String.valueOf(e.getMessage()));
+                    errorByUnreachableSentinel.put(sentinel, String.valueOf(e.getMessage()));
                 } catch (OperatorException e) {
-                    refusing.add(String.valueOf(e.getMessage()));
+                    sentinelAccessErrors.add(String.valueOf(e.getMessage()));
                 }
                 return true;
             });
-            var maps = new LinkedHashMap<HostAndPort, ClusterMap>();
-            var silent = new ArrayList<String>();
+            var mapBySentinel = new LinkedHashMap<HostAndPort, ClusterMap>();
+            var unreachableSentinelErrors = new ArrayList<String>();
             for (var sentinel : sentinels.addresses()) {
-                var map = answers.get(sentinel);
-                if (reasons.containsKey(sentinel)) {
-                    silent.add(reasons.get(sentinel));
+                var map = mapByRespondingSentinel.get(sentinel);
+                if (errorByUnreachableSentinel.containsKey(sentinel)) {
+                    unreachableSentinelErrors.add(errorByUnreachableSentinel.get(sentinel));
                 } else if (map != null) {
-                    maps.put(sentinel, map);
-                    newest = map.getVersion() > newest.getVersion() ? map : newest;
+                    mapBySentinel.put(sentinel, map);
+                    newestMap = map.getVersion() > newestMap.getVersion() ? map : newestMap;
                 }
             }
-            var view = ClusterView.fetch(newest, channels, sentinels.readTimeoutSeconds());
-            var routes = new ConcurrentHashMap<String, List<String>>();
-            var info = new ConcurrentHashMap<String, Map<String, String>>();
-            var unanswered = new ConcurrentHashMap<String, String>();
-            var refusals = new ConcurrentHashMap<String, String>();
+            var view = ClusterView.fetch(newestMap, channels, sentinels.readTimeoutSeconds());
+            var slotOwnersByNode = new ConcurrentHashMap<String, List<String>>();
+            var infoByNode = new ConcurrentHashMap<String, Map<String, String>>();
+            var clientPortErrorByNode = new ConcurrentHashMap<String, String>();
+            var accessErrorByNode = new ConcurrentHashMap<String, String>();
             int timeoutMs = 1000 * (int) Math.min(CLIENT_TIMEOUT_SECONDS_MAX, sentinels.readTimeoutSeconds());
-            var answering = newest.getNodesList().stream()
+            var reachableNodes = newestMap.getNodesList().stream()
                     .filter(node -> view.status(node.getId()) != null)
                     .toList();
-            Parallel.askAll(answering, node -> {
-                try (var resp = new ServerConnection(HostAndPort.of(node), credentials, timeoutMs)) {
-                    routes.put(node.getId(), readSlotOwners(resp));
-                    info.put(node.getId(), Counters.readInfo(resp, NodeAlerts.INFO_SECTIONS));
+            Parallel.mapInParallel(reachableNodes, node -> {
+                try (var connection = new ServerConnection(HostAndPort.of(node), credentials, timeoutMs)) {
+                    slotOwnersByNode.put(node.getId(), readSlotOwners(connection));
+                    infoByNode.put(node.getId(), Counters.readInfo(connection, NodeAlerts.INFO_SECTIONS));
                 } catch (NoAnswerException e) {
-                    unanswered.put(
+                    clientPortErrorByNode.put(
                             node.getId(), String.valueOf(e.getMessage()).replaceFirst(".* does not answer: ", ""));
                 } catch (OperatorException e) {
-                    refusals.put(node.getId(), String.valueOf(e.getMessage()));
+                    accessErrorByNode.put(node.getId(), String.valueOf(e.getMessage()));
                 }
                 return true;
             });
-            return new Evidence(view, maps, silent, refusing, failoverProblems, routes, info, unanswered, refusals);
+            return new Evidence(
+                    view,
+                    mapBySentinel,
+                    unreachableSentinelErrors,
+                    sentinelAccessErrors,
+                    failoverProblems,
+                    slotOwnersByNode,
+                    infoByNode,
+                    clientPortErrorByNode,
+                    accessErrorByNode);
         }
 
         /// For each slot, the id of the master to which the node redirects clients; an empty text if there is none.
-        private static List<String> readSlotOwners(ServerConnection resp) {
-            var owners = new ArrayList<>(Collections.nCopies(HashSlot.COUNT, ""));
-            var reply = resp.call(List.of("CLUSTER", "SLOTS"));
+        private static List<String> readSlotOwners(ServerConnection connection) {
+            var ownerIdBySlot = new ArrayList<>(Collections.nCopies(HashSlot.COUNT, ""));
+            var reply = connection.call(List.of("CLUSTER", "SLOTS"));
             if (reply instanceof String error) {
-                throw new OperatorException(resp.address().displayText() + ": " + error.replace("(error) ", ""));
+                throw new OperatorException(connection.address().displayText() + ": " + error.replace("(error) ", ""));
             }
             if (reply instanceof List<?> ranges) {
                 for (Object range : ranges) {
                     if (range instanceof List<?> fields
                             && fields.size() > 2
-                            && fields.get(0) instanceof Long first
-                            && fields.get(1) instanceof Long last
-                            && fields.get(2) instanceof List<?> master
-                            && master.size() > 2) {
+                            && fields.get(0) instanceof Long firstSlot
+                            && fields.get(1) instanceof Long lastSlot
+                            && fields.get(2) instanceof List<?> masterFields
+                            && masterFields.size() > 2) {
                         Collections.fill(
-                                owners.subList(first.intValue(), last.intValue() + 1), String.valueOf(master.get(2)));
+                                ownerIdBySlot.subList(firstSlot.intValue(), lastSlot.intValue() + 1),
+                                String.valueOf(masterFields.get(2)));
                     }
                 }
             }
-            return owners;
+            return ownerIdBySlot;
         }
     }
 
@@ -167,25 +178,27 @@ public final class Checkup {
         checkup.checkReplicaLinks();
         checkup.checkSlotCoverage();
         checkup.checkSlotRouting();
-        checkup.checkUndoneWrites();
+        checkup.checkRolledBackWrites();
         return List.copyOf(checkup.findings);
     }
 
     private void checkSentinels(List<String> embeddedGroupProblems) {
-        int before = findings.size();
+        int findingCountBefore = findings.size();
         embeddedGroupProblems.forEach(text -> addProblem(
                 text + ": a failover may be impossible",
                 "This takes some seconds in a new cluster. If it lasts, read the logs of the nodes."));
-        int silent = evidence.silentSentinels().size();
-        int all = evidence.mapBySentinel().size() + evidence.refusingSentinels().size() + silent;
-        if (2 * silent >= all) {
+        int unreachableCount = evidence.unreachableSentinelErrors().size();
+        int sentinelCount = evidence.mapBySentinel().size()
+                + evidence.sentinelAccessErrors().size()
+                + unreachableCount;
+        if (2 * unreachableCount >= sentinelCount) {
             addProblem(
                     "%d of %d sentinels do not answer: reads and writes go on, but a master that fails is not replaced"
-                            .formatted(silent, all),
+                            .formatted(unreachableCount, sentinelCount),
                     "Start the sentinels again: more than half of them must run.");
         }
-        evidence.silentSentinels().forEach(text -> addProblem(text, "Start this sentinel again."));
-        evidence.refusingSentinels()
+        evidence.unreachableSentinelErrors().forEach(text -> addProblem(text, "Start this sentinel again."));
+        evidence.sentinelAccessErrors()
                 .forEach(text -> findings.add(new Finding(
                         Kind.WARNING, text, "Without it, this check cannot tell whether a failover is possible.")));
         evidence.failoverProblems().forEach(text -> addProblem("a failover may be impossible: " + text));
@@ -201,13 +214,13 @@ public final class Checkup {
             }
         });
         reportOkIfNoFindingsSince(
-                before,
+                findingCountBefore,
                 "the sentinels agree on cluster map version " + view.map().getVersion());
     }
 
     private void checkNodesAnswer() {
-        int before = findings.size();
-        view.silentNodeErrors()
+        int findingCountBefore = findings.size();
+        view.errorByUnresponsiveNodeId()
                 .forEach((id, reason) -> addProblem(
                         "node %s does not answer: %s".formatted(view.address(id).displayText(), reason),
                         "Read the end of its log (often, the disk is full), and start it again. If it is lost for good:"
@@ -218,7 +231,7 @@ public final class Checkup {
                 addProblem("node %s gets no cluster map from sentinel %s"
                         .formatted(HostAndPort.of(node).displayText(), status.getSentinelError()));
             }
-            if (node.getFailing() && !view.silentNodeErrors().containsKey(node.getId())) {
+            if (node.getFailing() && !view.errorByUnresponsiveNodeId().containsKey(node.getId())) {
                 addProblem(
                         "node %s answers, but the sentinels consider it down"
                                 .formatted(HostAndPort.of(node).displayText()),
@@ -226,14 +239,14 @@ public final class Checkup {
             }
         }
         reportOkIfNoFindingsSince(
-                before, "all %d nodes answer".formatted(view.map().getNodesCount()));
+                findingCountBefore, "all %d nodes answer".formatted(view.map().getNodesCount()));
     }
 
     public static ArrayNode toJson(List<Finding> findings) {
         var list = Json.newObject().putArray("findings");
         for (var finding : findings) {
             list.addObject()
-                    .put("kind", finding.kind().name())
+                    .put("kind", finding.severity().name())
                     .put("text", finding.text())
                     .put("remedy", finding.remedy());
         }
@@ -241,14 +254,14 @@ public final class Checkup {
     }
 
     private void checkMasters() {
-        int before = findings.size();
+        int findingCountBefore = findings.size();
         for (var shard : view.map().getShardsList()) {
-            var master = view.status(shard.getMaster());
-            boolean hasMaster = false;
+            var masterStatus = view.status(shard.getMaster());
+            boolean hasReplicaActingAsMaster = false;
             for (var id : shard.getReplicasList()) {
-                var replica = view.status(id);
-                if (replica != null && replica.getRole() == Role.MASTER) {
-                    hasMaster = true;
+                var replicaStatus = view.status(id);
+                if (replicaStatus != null && replicaStatus.getRole() == Role.MASTER) {
+                    hasReplicaActingAsMaster = true;
                     addProblem(
                             "%s: %s leads, but the map says replica"
                                     .formatted(shard.getName(), view.address(id).displayText()),
@@ -256,9 +269,9 @@ public final class Checkup {
                                     + " repair its network, or stop it.");
                 }
             }
-            if (!hasMaster && (master == null || master.getRole() != Role.MASTER)) {
+            if (!hasReplicaActingAsMaster && (masterStatus == null || masterStatus.getRole() != Role.MASTER)) {
                 reportMissingMaster(shard);
-            } else if (master != null && master.getCutOff()) {
+            } else if (masterStatus != null && masterStatus.getCutOff()) {
                 addProblem(
                         "%s: its master %s accepts no writes, because it hears neither sentinels nor all replicas"
                                 .formatted(
@@ -271,130 +284,131 @@ public final class Checkup {
                         "In strict mode, a new replica votes once it has all data. If this lasts, read its log.");
             }
         }
-        reportOkIfNoFindingsSince(before, "every shard has exactly one master");
+        reportOkIfNoFindingsSince(findingCountBefore, "every shard has exactly one master");
     }
 
     private void reportMissingMaster(ShardEntry shard) {
-        var slots = shard.getSlotsCount() == 0
+        var slotsText = shard.getSlotsCount() == 0
                 ? ""
                 : ": the keys of slots %s cannot be written".formatted(SlotRanges.format(shard.getSlotsList()));
-        var members = ClusterView.memberIds(shard);
-        boolean isCopied = members.stream().map(view::status).anyMatch(node -> node != null && node.getCaughtUp());
-        var silent = members.stream()
-                .filter(view.silentNodeErrors()::containsKey)
+        var memberIds = ClusterView.memberIds(shard);
+        boolean hasCaughtUpMember =
+                memberIds.stream().map(view::status).anyMatch(node -> node != null && node.getCaughtUp());
+        var unreachableNodesText = memberIds.stream()
+                .filter(view.errorByUnresponsiveNodeId()::containsKey)
                 .map(id -> view.address(id).displayText())
                 .collect(Collectors.joining(", "));
         addProblem(
-                "%s has no master%s".formatted(shard.getName(), slots),
-                isCopied || silent.isEmpty()
+                "%s has no master%s".formatted(shard.getName(), slotsText),
+                hasCaughtUpMember || unreachableNodesText.isEmpty()
                         ? "The sentinels choose one within seconds, if a majority of them runs."
-                        : "No node that answers has all data. Start the others again: " + silent);
+                        : "No node that answers has all data. Start the others again: " + unreachableNodesText);
     }
 
     private void checkClientPorts() {
-        int before = findings.size();
-        evidence.clientPortErrors()
+        int findingCountBefore = findings.size();
+        evidence.clientPortErrorByNode()
                 .forEach((id, reason) -> addProblem(
                         "node %s answers the sentinels, but not clients: %s"
                                 .formatted(view.address(id).displayText(), reason),
                         "A long command or script may block it: see SLOWLOG, and end a script with SCRIPT KILL."));
-        evidence.refusalByNode()
+        evidence.accessErrorByNode()
                 .values()
                 .forEach(reason -> addProblem("a check was refused by " + reason, "Check --user and --pass."));
-        reportOkIfNoFindingsSince(before, "all running nodes answer clients");
+        reportOkIfNoFindingsSince(findingCountBefore, "all running nodes answer clients");
     }
 
     private void checkResourceLimits() {
-        int before = findings.size();
+        int findingCountBefore = findings.size();
         evidence.infoByNode().forEach((id, info) -> findings.addAll(NodeAlerts.findAlerts(view.address(id), info)));
-        reportOkIfNoFindingsSince(before, "no node is short of memory, connections or disk space");
+        reportOkIfNoFindingsSince(findingCountBefore, "no node is short of memory, connections or disk space");
     }
 
     private void checkReplicaLinks() {
-        int before = findings.size();
+        int findingCountBefore = findings.size();
         for (var shard : view.map().getShardsList()) {
             for (var id : shard.getReplicasList()) {
-                var replica = view.status(id);
-                if (replica != null && replica.getRole() == Role.REPLICA && !replica.getLinkUp()) {
+                var replicaStatus = view.status(id);
+                if (replicaStatus != null && replicaStatus.getRole() == Role.REPLICA && !replicaStatus.getLinkUp()) {
                     addProblem(
                             "%s: replica %s is not linked to its master"
                                     .formatted(shard.getName(), view.address(id).displayText()),
-                            replica.getLinkError().isEmpty()
+                            replicaStatus.getLinkError().isEmpty()
                                     ? "It may still be copying the data. Otherwise, its log says why."
-                                    : "Its last attempt failed: " + replica.getLinkError());
+                                    : "Its last attempt failed: " + replicaStatus.getLinkError());
                 }
             }
         }
-        reportOkIfNoFindingsSince(before, "every replica that answers is linked to its master");
+        reportOkIfNoFindingsSince(findingCountBefore, "every replica that answers is linked to its master");
     }
 
     private void checkSlotCoverage() {
-        int before = findings.size();
-        var covered = new BitSet(HashSlot.COUNT);
+        int findingCountBefore = findings.size();
+        var coveredSlots = new BitSet(HashSlot.COUNT);
         for (var shard : view.map().getShardsList()) {
-            var twice = SlotRanges.of(shard.getSlotsList());
-            twice.and(covered);
-            if (!twice.isEmpty()) {
+            var doublyOwnedSlots = SlotRanges.of(shard.getSlotsList());
+            doublyOwnedSlots.and(coveredSlots);
+            if (!doublyOwnedSlots.isEmpty()) {
                 addProblem("%s: slots %s belong to another shard, too"
-                        .formatted(shard.getName(), SlotRanges.format(SlotRanges.fromBitSet(twice))));
+                        .formatted(shard.getName(), SlotRanges.format(SlotRanges.fromBitSet(doublyOwnedSlots))));
             }
-            covered.or(SlotRanges.of(shard.getSlotsList()));
+            coveredSlots.or(SlotRanges.of(shard.getSlotsList()));
         }
-        if (covered.cardinality() < HashSlot.COUNT) {
-            covered.flip(0, HashSlot.COUNT);
-            var free = SlotRanges.fromBitSet(covered);
+        if (coveredSlots.cardinality() < HashSlot.COUNT) {
+            coveredSlots.flip(0, HashSlot.COUNT);
+            var unownedRanges = SlotRanges.fromBitSet(coveredSlots);
             addProblem(
-                    "slots %s belong to no shard".formatted(SlotRanges.format(free)),
+                    "slots %s belong to no shard".formatted(SlotRanges.format(unownedRanges)),
                     "CLUSTER ADDSLOTSRANGE %s gives them to the master that gets this command. If a master still has keys in"
-                                    .formatted(free.stream()
+                                    .formatted(unownedRanges.stream()
                                             .map(range -> range.getFirst() + " " + range.getLast())
                                             .collect(Collectors.joining(" ")))
                             + " them (CLUSTER COUNTKEYSINSLOT), choose that one.");
         }
-        reportOkIfNoFindingsSince(before, "all %d slots belong to a shard".formatted(HashSlot.COUNT));
+        reportOkIfNoFindingsSince(findingCountBefore, "all %d slots belong to a shard".formatted(HashSlot.COUNT));
     }
 
     private void checkSlotRouting() {
-        int before = findings.size();
+        int findingCountBefore = findings.size();
         evidence.slotOwnersByNode().forEach((id, route) -> {
-            var wrong = new BitSet(HashSlot.COUNT);
+            var misroutedSlots = new BitSet(HashSlot.COUNT);
             for (var shard : view.map().getShardsList()) {
-                wrong.or(misroutedSlots(shard, route));
+                misroutedSlots.or(misroutedSlots(shard, route));
             }
-            if (!wrong.isEmpty()) {
+            if (!misroutedSlots.isEmpty()) {
                 addProblem(
                         "node %s routes slots %s differently from the map"
                                 .formatted(
                                         view.address(id).displayText(),
-                                        SlotRanges.format(SlotRanges.fromBitSet(wrong))),
+                                        SlotRanges.format(SlotRanges.fromBitSet(misroutedSlots))),
                         "If this lasts, it does not reach the sentinels.");
             }
         });
-        reportOkIfNoFindingsSince(before, "all nodes route as in the map");
+        reportOkIfNoFindingsSince(findingCountBefore, "all nodes route as in the map");
     }
 
-    private static BitSet misroutedSlots(ShardEntry shard, List<String> route) {
-        var wrong = new BitSet(HashSlot.COUNT);
+    private static BitSet misroutedSlots(ShardEntry shard, List<String> ownerIdBySlot) {
+        var misroutedSlots = new BitSet(HashSlot.COUNT);
         SlotRanges.of(shard.getSlotsList()).stream()
-                .filter(slot -> !route.get(slot).equals(shard.getMaster()))
-                .forEach(wrong::set);
-        return wrong;
+                .filter(slot -> !ownerIdBySlot.get(slot).equals(shard.getMaster()))
+                .forEach(misroutedSlots::set);
+        return misroutedSlots;
     }
 
     /// Reports undone writes, because an operator may want to restore them.
-    private void checkUndoneWrites() {
-        view.statuses().forEach((id, status) -> {
+    private void checkRolledBackWrites() {
+        view.statusByNodeId().forEach((id, status) -> {
             if (status.getUndoneBytes() > 0) {
-                var file = status.getUndoneFile();
+                var rollbackFile = status.getUndoneFile();
                 findings.add(new Finding(
                         Kind.WARNING,
                         "node %s has undone %,d bytes of writes since its start, which the next master never got; %s"
                                 .formatted(
                                         view.address(id).displayText(),
                                         status.getUndoneBytes(),
-                                        file.isEmpty()
+                                        rollbackFile.isEmpty()
                                                 ? "the last of them were not kept"
-                                                : "the last of them are in its file " + file),
+                                                : "the last of them are in its file " + rollbackFile),
                         ""));
             }
         });
@@ -408,8 +422,8 @@ public final class Checkup {
         findings.add(new Finding(Kind.PROBLEM, text, remedy));
     }
 
-    private void reportOkIfNoFindingsSince(int before, String text) {
-        if (findings.size() == before) {
+    private void reportOkIfNoFindingsSince(int findingCountBefore, String text) {
+        if (findings.size() == findingCountBefore) {
             findings.add(new Finding(Kind.WELL, text, ""));
         }
     }

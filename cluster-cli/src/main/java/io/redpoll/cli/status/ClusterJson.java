@@ -13,20 +13,20 @@ public final class ClusterJson {
         var root = Json.newObject().put("version", view.map().getVersion()).put("keys", view.totalKeys());
         var shards = root.putArray("shards");
         for (var shard : view.map().getShardsList()) {
-            var entry = shards.addObject()
+            var shardJson = shards.addObject()
                     .put("id", shard.getId())
                     .put("name", shard.getName())
                     .put("epoch", shard.getEpoch());
-            entry.put("master", view.address(shard.getMaster()).displayText());
-            var replicas = entry.putArray("replicas");
+            shardJson.put("master", view.address(shard.getMaster()).displayText());
+            var replicas = shardJson.putArray("replicas");
             shard.getReplicasList().forEach(id -> replicas.add(view.address(id).displayText()));
-            entry.put("slots", SlotRanges.countSlots(shard.getSlotsList()));
-            var ranges = entry.putArray("ranges");
+            shardJson.put("slots", SlotRanges.countSlots(shard.getSlotsList()));
+            var ranges = shardJson.putArray("ranges");
             shard.getSlotsList()
                     .forEach(range -> ranges.addArray().add(range.getFirst()).add(range.getLast()));
-            var master = view.status(shard.getMaster());
-            if (master != null) {
-                entry.put("keys", master.getKeys());
+            var masterStatus = view.status(shard.getMaster());
+            if (masterStatus != null) {
+                shardJson.put("keys", masterStatus.getKeys());
             }
         }
         return root;

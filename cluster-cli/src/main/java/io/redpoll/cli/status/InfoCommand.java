@@ -24,7 +24,7 @@ public final class InfoCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -36,13 +36,13 @@ public final class InfoCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
-            if (options.isJson()) {
+            var view = ClusterView.fetch(options.readMap(seedNode.address(), channels), channels);
+            if (options.isJsonOutput()) {
                 Json.print(terminal, ClusterJson.of(view));
             } else {
                 printShards(view);
             }
-            return view.silentNodeErrors().isEmpty() ? 0 : 1;
+            return view.errorByUnresponsiveNodeId().isEmpty() ? 0 : 1;
         }
     }
 
@@ -71,13 +71,15 @@ public final class InfoCommand implements Callable<Integer> {
                         view.map().getVersion()));
     }
 
-    private String styledAddress(ClusterView view, String id) {
-        String address = view.address(id).displayText();
-        return view.silentNodeErrors().containsKey(id) ? terminal.styled(Style.BAD, address + " (no answer)") : address;
+    private String styledAddress(ClusterView view, String nodeId) {
+        String address = view.address(nodeId).displayText();
+        return view.errorByUnresponsiveNodeId().containsKey(nodeId)
+                ? terminal.styled(Style.BAD, address + " (no answer)")
+                : address;
     }
 
     private static String keyCountText(ClusterView view, ShardEntry shard) {
-        var master = view.status(shard.getMaster());
-        return master == null ? "?" : Terminal.formatNumber(master.getKeys());
+        var masterStatus = view.status(shard.getMaster());
+        return masterStatus == null ? "?" : Terminal.formatNumber(masterStatus.getKeys());
     }
 }

@@ -32,7 +32,7 @@ public final class NodesCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
-    private SeedNode seed = new SeedNode();
+    private SeedNode seedNode = new SeedNode();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -44,13 +44,13 @@ public final class NodesCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
-            if (options.isJson()) {
+            var view = ClusterView.fetch(options.readMap(seedNode.address(), channels), channels);
+            if (options.isJsonOutput()) {
                 Json.print(terminal, toJson(view));
             } else {
                 printTable(view);
             }
-            return view.silentNodeErrors().isEmpty() ? 0 : 1;
+            return view.errorByUnresponsiveNodeId().isEmpty() ? 0 : 1;
         }
     }
 
@@ -67,23 +67,23 @@ public final class NodesCommand implements Callable<Integer> {
         table.print(terminal);
     }
 
-    private Object[] rowCells(ClusterView view, Line line) {
-        var status = view.status(line.node.getId());
+    private Object[] rowCells(ClusterView view, Line nodeRow) {
+        var status = view.status(nodeRow.node.getId());
         return new Object[] {
-            line.node.getId(),
-            HostAndPort.of(line.node).displayText(),
-            line.shard(),
-            line.role(),
-            terminal.styled(line.style(), line.stateText()),
+            nodeRow.node.getId(),
+            HostAndPort.of(nodeRow.node).displayText(),
+            nodeRow.shardName(),
+            nodeRow.role(),
+            terminal.styled(nodeRow.stateStyle(), nodeRow.stateText()),
             status == null ? "?" : Terminal.formatNumber(status.getKeys()),
             status == null ? "?" : status.getPosition().getOffset(),
-            line.lagBytes() < 0 ? "" : Terminal.formatNumber(line.lagBytes())
+            nodeRow.lagBytes() < 0 ? "" : Terminal.formatNumber(nodeRow.lagBytes())
         };
     }
 
     /// The facts about one node.
     private record Line(ClusterView view, NodeEntry node) {
-        String shard() {
+        String shardName() {
             var shard = view.shardOf(node.getId());
             return shard == null ? "-" : shard.getName();
         }
@@ -107,14 +107,14 @@ public final class NodesCommand implements Callable<Integer> {
             return lagBytes() > NodeAlerts.REPLICA_LAG_BYTES_MAX;
         }
 
-        Style style() {
+        Style stateStyle() {
             return !isHealthy() ? Style.BAD : isLagging() ? Style.DOUBTFUL : Style.GOOD;
         }
 
         String stateText() {
             var status = view.status(node.getId());
             if (status == null) {
-                return "no answer: " + view.silentNodeErrors().get(node.getId());
+                return "no answer: " + view.errorByUnresponsiveNodeId().get(node.getId());
             }
             if (isMaster() && status.getCutOff()) {
                 return "accepts no writes";
@@ -132,12 +132,14 @@ public final class NodesCommand implements Callable<Integer> {
         long lagBytes() {
             var shard = view.shardOf(node.getId());
             var status = view.status(node.getId());
-            var master = shard == null ? null : view.status(shard.getMaster());
-            if (isMaster() || status == null || master == null) {
+            var masterStatus = shard == null ? null : view.status(shard.getMaster());
+            if (isMaster() || status == null || masterStatus == null) {
                 return -1;
             }
             return Math.max(
-                    0, master.getPosition().getOffset() - status.getPosition().getOffset());
+                    0,
+                    masterStatus.getPosition().getOffset()
+                            - status.getPosition().getOffset());
         }
     }
 
@@ -145,24 +147,24 @@ public final class NodesCommand implements Callable<Integer> {
         var root = Json.newObject().put("version", view.map().getVersion());
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {
-            var line = new Line(view, node);
-            var entry = nodes.addObject()
+            var nodeRow = new Line(view, node);
+            var nodeJson = nodes.addObject()
                     .put("id", node.getId())
                     .put("address", HostAndPort.of(node).displayText())
-                    .put("shard", line.shard())
-                    .put("role", line.role())
-                    .put("ok", line.isHealthy())
-                    .put("state", line.stateText());
+                    .put("shard", nodeRow.shardName())
+                    .put("role", nodeRow.role())
+                    .put("ok", nodeRow.isHealthy())
+                    .put("state", nodeRow.stateText());
             var status = view.status(node.getId());
             if (status != null) {
-                entry.put("keys", status.getKeys())
+                nodeJson.put("keys", status.getKeys())
                         .put("epoch", status.getPosition().getEpoch())
                         .put("offset", status.getPosition().getOffset())
                         .put("durableOffset", status.getDurableOffset())
                         .put("promisedEpoch", status.getPromisedEpoch());
             }
-            if (line.lagBytes() >= 0) {
-                entry.put("lag", line.lagBytes()).put("late", line.isLagging());
+            if (nodeRow.lagBytes() >= 0) {
+                nodeJson.put("lag", nodeRow.lagBytes()).put("late", nodeRow.isLagging());
             }
         }
         return root;

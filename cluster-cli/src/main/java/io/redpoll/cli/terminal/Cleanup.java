@@ -4,16 +4,16 @@ package io.redpoll.cli.terminal;
 /// Java does not run `finally` blocks.
 public final class Cleanup implements AutoCloseable {
     private final Thread shutdownHook = new Thread(this::runAtExit);
-    private Runnable task = () -> {};
+    private Runnable cleanupTask = () -> {};
 
-    /// @param task runs once, on any thread
-    public Cleanup(Runnable task) {
-        this(() -> {}, task);
+    /// @param cleanupTask runs once, on any thread
+    public Cleanup(Runnable cleanupTask) {
+        this(() -> {}, cleanupTask);
     }
 
     /// @param preparation runs now. If the command is interrupted meanwhile, the task runs afterwards
-    /// @param task undoes the preparation; runs once, on any thread
-    public Cleanup(Runnable preparation, Runnable task) {
+    /// @param cleanupTask undoes the preparation; runs once, on any thread
+    public Cleanup(Runnable preparation, Runnable cleanupTask) {
         synchronized (this) {
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             try {
@@ -22,20 +22,20 @@ public final class Cleanup implements AutoCloseable {
                 removeHook();
                 throw failed;
             }
-            this.task = task;
+            this.cleanupTask = cleanupTask;
         }
     }
 
     /// Cancels the task, because it is not needed any more.
     public synchronized void cancel() {
-        task = () -> {};
+        cleanupTask = () -> {};
     }
 
     /// If another thread is running the task, this waits until it has finished.
     private synchronized void run() {
-        var next = task;
+        var taskToRun = cleanupTask;
         cancel();
-        next.run();
+        taskToRun.run();
     }
 
     private void runAtExit() {

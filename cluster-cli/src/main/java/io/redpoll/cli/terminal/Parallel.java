@@ -20,25 +20,25 @@ public final class Parallel {
     /// Returns the answers, in the order of `targets`.
     ///
     /// @throws OperatorException with the reason of the first failure
-    public static <T, R> List<R> askAll(Collection<T> targets, Function<T, R> request) {
-        var free = new Semaphore(CONCURRENCY_MAX);
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var pending = new ArrayList<Future<R>>();
-            for (var each : targets) {
-                pending.add(threads.submit(() -> {
-                    free.acquire();
+    public static <T, R> List<R> mapInParallel(Collection<T> targets, Function<T, R> function) {
+        var concurrencyPermits = new Semaphore(CONCURRENCY_MAX);
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            var futures = new ArrayList<Future<R>>();
+            for (var target : targets) {
+                futures.add(executor.submit(() -> {
+                    concurrencyPermits.acquire();
                     try {
-                        return request.apply(each);
+                        return function.apply(target);
                     } finally {
-                        free.release();
+                        concurrencyPermits.release();
                     }
                 }));
             }
-            var answers = new ArrayList<R>();
-            for (var answer : pending) {
-                answers.add(answer.get());
+            var results = new ArrayList<R>();
+            for (var future : futures) {
+                results.add(future.get());
             }
-            return answers;
+            return results;
         } catch (ExecutionException e) {
             throw e.getCause() instanceof OperatorException known ? known : new OperatorException(ErrorText.of(e));
         } catch (InterruptedException e) {

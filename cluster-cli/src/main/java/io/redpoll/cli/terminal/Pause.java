@@ -6,9 +6,9 @@ import java.time.Duration;
 public final class Pause {
     private Pause() {}
 
-    public static void sleep(Duration time) {
+    public static void sleep(Duration duration) {
         try {
-            Thread.sleep(time);
+            Thread.sleep(duration);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new OperatorException("interrupted; the cluster finishes what this command has started");

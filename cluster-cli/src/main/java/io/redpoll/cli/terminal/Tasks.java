@@ -17,10 +17,10 @@ public final class Tasks<T> implements AutoCloseable {
 
     private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().daemon().name("task-", 0).factory());
-    private final List<Future<T>> tasks = new ArrayList<>();
+    private final List<Future<T>> futures = new ArrayList<>();
 
     public void submit(Callable<T> task) {
-        tasks.add(executor.submit(task));
+        futures.add(executor.submit(task));
     }
 
     /// Waits for all tasks.
@@ -29,7 +29,7 @@ public final class Tasks<T> implements AutoCloseable {
     /// @throws OperatorException with the reason of the first failure
     public List<T> awaitAll(Runnable onProgress) {
         var results = new ArrayList<T>();
-        for (var task : tasks) {
+        for (var task : futures) {
             results.add(awaitTask(task, onProgress));
         }
         onProgress.run();
@@ -42,7 +42,7 @@ public final class Tasks<T> implements AutoCloseable {
                 return task.get(PROGRESS_INTERVAL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException notYet) {
                 onProgress.run();
-                for (var other : tasks) {
+                for (var other : futures) {
                     if (other.state() == Future.State.FAILED) {
                         return awaitTask(other, onProgress);
                     }
@@ -59,7 +59,7 @@ public final class Tasks<T> implements AutoCloseable {
     /// Cancels the tasks that are not done, and waits for their end.
     @Override
     public void close() {
-        tasks.forEach(task -> task.cancel(true));
+        futures.forEach(task -> task.cancel(true));
         executor.close();
     }
 }

@@ -30,7 +30,7 @@ public final class Terminal {
     private final PrintWriter err;
     private final BufferedReader in;
     private final boolean isInteractive;
-    private String progressText = "";
+    private String currentProgressText = "";
 
     /// @param err the writer for errors, so that they do not mix with output that a script reads
     public Terminal(PrintWriter out, PrintWriter err, Reader in, boolean isInteractive) {
@@ -66,13 +66,13 @@ public final class Terminal {
     }
 
     public void printLine(String text) {
-        endProgress();
+        endProgressLine();
         out.println(text);
         out.flush();
     }
 
     public void printError(String text) {
-        endProgress();
+        endProgressLine();
         err.println(styled(Style.BAD, "[ERR]") + " " + text);
         err.flush();
     }
@@ -83,10 +83,10 @@ public final class Terminal {
 
     /// Shows the progress: on a terminal in place, otherwise as a new line after each change.
     public void showProgress(String text) {
-        if (text.equals(progressText)) {
+        if (text.equals(currentProgressText)) {
             return;
         }
-        progressText = text;
+        currentProgressText = text;
         out.print(isInteractive ? "\r\u001b[K" + text : text + System.lineSeparator());
         out.flush();
     }
@@ -107,11 +107,11 @@ public final class Terminal {
         }
     }
 
-    private void endProgress() {
-        if (!progressText.isEmpty() && isInteractive) {
+    private void endProgressLine() {
+        if (!currentProgressText.isEmpty() && isInteractive) {
             out.println();
         }
-        progressText = "";
+        currentProgressText = "";
     }
 
     /// Asks a question and reads a line. The end of the input counts as no.

@@ -12,19 +12,20 @@ public final class TextTable {
     private final Set<Integer> rightAlignedColumns;
     private final List<List<String>> rows = new ArrayList<>();
 
-    /// @param heading column names; a column whose name begins with `>` is aligned to the right, for numbers
-    public TextTable(String... heading) {
+    /// @param columnHeadings column names; a column whose name begins with `>` is aligned to the right, for
+    ///     numbers
+    public TextTable(String... columnHeadings) {
         var names = new ArrayList<String>();
-        var right = new HashSet<Integer>();
-        for (int column = 0; column < heading.length; column++) {
-            boolean isRight = heading[column].startsWith(">");
-            names.add(isRight ? heading[column].substring(1) : heading[column]);
-            if (isRight) {
-                right.add(column);
+        var rightAlignedIndexes = new HashSet<Integer>();
+        for (int column = 0; column < columnHeadings.length; column++) {
+            boolean isRightAligned = columnHeadings[column].startsWith(">");
+            names.add(isRightAligned ? columnHeadings[column].substring(1) : columnHeadings[column]);
+            if (isRightAligned) {
+                rightAlignedIndexes.add(column);
             }
         }
         this.columnNames = List.copyOf(names);
-        this.rightAlignedColumns = Set.copyOf(right);
+        this.rightAlignedColumns = Set.copyOf(rightAlignedIndexes);
     }
 
     public void addRow(Object... cells) {
@@ -53,8 +54,8 @@ public final class TextTable {
         var line = new StringBuilder();
         for (int column = 0; column < cells.size(); column++) {
             String padding = " ".repeat(widths[column] - visibleWidth(cells.get(column)));
-            boolean isRight = rightAlignedColumns.contains(column);
-            line.append(isRight ? padding : "").append(cells.get(column)).append(isRight ? "" : padding);
+            boolean isRightAligned = rightAlignedColumns.contains(column);
+            line.append(isRightAligned ? padding : "").append(cells.get(column)).append(isRightAligned ? "" : padding);
             line.append(column < cells.size() - 1 ? "  " : "");
         }
         return line.toString().stripTrailing();

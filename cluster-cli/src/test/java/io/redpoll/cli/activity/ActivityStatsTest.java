@@ -29,7 +29,7 @@ class ActivityStatsTest {
         assertEquals(8, activity.value(Metric.P50));
         assertEquals(8, activity.value(Metric.P99));
         assertEquals(64, activity.value(Metric.P999));
-        assertEquals(new CommandTime(200, 600), activity.commands().get("get"));
+        assertEquals(new CommandTime(200, 600), activity.timeByCommand().get("get"));
     }
 
     @Test
@@ -54,6 +54,6 @@ class ActivityStatsTest {
         var both = fast.plus(slow);
         assertEquals(20, both.value(Metric.OPERATIONS));
         assertEquals(99, both.value(Metric.P50));
-        assertEquals(new CommandTime(20, 60), both.commands().get("get"));
+        assertEquals(new CommandTime(20, 60), both.timeByCommand().get("get"));
     }
 }

@@ -29,6 +29,6 @@ class KeyNameTest {
     @Test
     void keyRoundTripsThroughItsId() {
         var key = new byte[] {0, -1, '?', '/', 62};
-        assertArrayEquals(key, KeyName.decodeId(KeyName.of(key).urlSafeId()));
+        assertArrayEquals(key, KeyName.decodeBase64UrlKey(KeyName.of(key).base64UrlKey()));
     }
 }

@@ -55,7 +55,7 @@ class BackupDirectoryTest {
 
     private BackupManifest.Shard shard(long keys, String copies) {
         return new BackupManifest.Shard(
-                "s", "n", "0-16383", 1, 100, 2, FILE, RDB.length, directory.sha256(FILE), keys, 1, copies);
+                "s", "n", "0-16383", 1, 100, 2, FILE, RDB.length, directory.sha256OfFile(FILE), keys, 1, copies);
     }
 
     private static BackupManifest manifest(int format, BackupManifest.Shard... shards) {
@@ -69,7 +69,7 @@ class BackupDirectoryTest {
         directory.writeManifest(manifest);
         assertEquals(manifest, directory.readManifest());
         directory.verifyShardFile(manifest.shards().getFirst());
-        try (var files = Files.list(directory.file(""))) {
+        try (var files = Files.list(directory.filePath(""))) {
             assertEquals(2, files.count(), "nothing unfinished is left");
         }
     }
@@ -79,7 +79,7 @@ class BackupDirectoryTest {
         write();
         var manifest = manifest(BackupManifest.FORMAT_VERSION, shard(2, ""));
         directory.writeManifest(manifest);
-        assertFalse(Files.readString(directory.file("manifest.json")).contains("copies"));
+        assertFalse(Files.readString(directory.filePath("manifest.json")).contains("copies"));
         assertEquals(manifest, directory.readManifest());
     }
 
@@ -99,7 +99,7 @@ class BackupDirectoryTest {
         var refused = assertThrows(OperatorException.class, directory::readManifest);
         assertTrue(String.valueOf(refused.getMessage()).contains("no complete backup"));
         for (var damaged : List.of("", "1", "{\"format\": 1}", "{\"format\": 1, \"shards\": [1, {}]}")) {
-            Files.writeString(directory.file("manifest.json"), damaged);
+            Files.writeString(directory.filePath("manifest.json"), damaged);
             assertThrows(OperatorException.class, directory::readManifest, damaged);
         }
     }
@@ -108,9 +108,9 @@ class BackupDirectoryTest {
     void aManifestWithImpossibleSlotsIsDamaged() throws IOException {
         write();
         directory.writeManifest(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7-8")));
-        var text = Files.readString(directory.file("manifest.json"));
+        var text = Files.readString(directory.filePath("manifest.json"));
         for (var slots : List.of("8-7", "16384", "-1", "7-", "1-2-3", "7  8", "x")) {
-            Files.writeString(directory.file("manifest.json"), text.replace("7-8", slots));
+            Files.writeString(directory.filePath("manifest.json"), text.replace("7-8", slots));
             assertThrows(OperatorException.class, directory::readManifest, slots);
         }
     }
@@ -128,7 +128,7 @@ class BackupDirectoryTest {
         for (int i = 0; i < RDB.length; i++) {
             var damaged = RDB.clone();
             damaged[i] ^= 1;
-            Files.write(directory.file(FILE), damaged);
+            Files.write(directory.filePath(FILE), damaged);
             assertThrows(OperatorException.class, () -> directory.verifyShardFile(shard));
         }
     }
@@ -142,7 +142,7 @@ class BackupDirectoryTest {
     @Test
     void truncatedFileIsReportedAsDamaged() throws IOException {
         for (int length = 0; length < RDB.length; length++) {
-            Files.write(directory.file(FILE), Arrays.copyOf(RDB, length));
+            Files.write(directory.filePath(FILE), Arrays.copyOf(RDB, length));
             assertThrows(OperatorException.class, () -> directory.countContents(FILE));
         }
     }
@@ -160,7 +160,7 @@ class BackupDirectoryTest {
         write();
         var shown = new ArrayList<String>();
         var payloads = new ArrayList<byte[]>();
-        directory.readFile(FILE, show(shown, payloads));
+        directory.readRdbFile(FILE, show(shown, payloads));
         assertEquals(List.of("lib", "a 2", "b 0"), shown);
         assertArrayEquals(DUMP_OF_ONE, payloads.getFirst());
     }
@@ -168,7 +168,7 @@ class BackupDirectoryTest {
     private static RdbFile.Visitor show(List<String> shown, List<byte[]> payloads) {
         return new RdbFile.Visitor() {
             @Override
-            public void onLibrary(byte[] text) {
+            public void onFunctionLibrary(byte[] text) {
                 shown.add(new String(text, ISO_8859_1));
             }
 

@@ -33,10 +33,10 @@ class BackupSeriesTest {
     void oldestBackupIsRemoved() {
         var first = backUp(1);
         var second = backUp(2);
-        assertEquals(List.of(), series(2).removeOldest());
+        assertEquals(List.of(), series(2).removeExcessBackups());
         var third = backUp(3);
         assertEquals(path.resolve("2026-01-03T03-00-00Z"), third);
-        assertEquals(List.of(first), series(3).removeOldest());
+        assertEquals(List.of(first), series(3).removeExcessBackups());
         assertTrue(Files.notExists(first));
         assertTrue(Files.exists(second));
     }
@@ -46,9 +46,9 @@ class BackupSeriesTest {
         var first = backUp(8);
         var second = backUp(9);
         var third = backUp(1);
-        assertEquals(List.of(first), series(1).removeOldest());
+        assertEquals(List.of(first), series(1).removeExcessBackups());
         var fourth = backUp(2);
-        assertEquals(List.of(second), series(2).removeOldest());
+        assertEquals(List.of(second), series(2).removeExcessBackups());
         assertTrue(Files.exists(third));
         assertTrue(Files.exists(fourth));
     }
@@ -62,7 +62,7 @@ class BackupSeriesTest {
         var byHand = Files.move(backUp(3), path.resolve("monday"));
         backUp(4);
         backUp(5);
-        assertEquals(List.of(), series(5).removeOldest());
+        assertEquals(List.of(), series(5).removeExcessBackups());
         for (var kept : List.of(withMore, empty, unfinished, byHand)) {
             assertTrue(Files.exists(kept), kept.toString());
         }

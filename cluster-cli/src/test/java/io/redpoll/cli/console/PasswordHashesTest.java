@@ -10,7 +10,7 @@ class PasswordHashesTest {
     private static final String HASH = "0a".repeat(32);
 
     private static String shown(String command, String text) {
-        return ReplyText.formatReply(PasswordHashes.hide(command, List.of(List.of(text.getBytes(US_ASCII)))));
+        return ReplyText.formatReply(PasswordHashes.redact(command, List.of(List.of(text.getBytes(US_ASCII)))));
     }
 
     @Test

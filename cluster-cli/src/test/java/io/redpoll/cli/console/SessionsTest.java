@@ -91,13 +91,13 @@ class SessionsTest {
     }
 
     private Session logIn(String user, String password) throws InterruptedException {
-        return Objects.requireNonNull(sessions.find(sessions.logIn(user, password)));
+        return Objects.requireNonNull(sessions.findAndMarkUsed(sessions.logIn(user, password)));
     }
 
     private static ObjectNode await(Session session, Predicate<ObjectNode> wanted) throws InterruptedException {
-        var state = session.monitor.awaitNextState(0);
+        var state = session.clusterMonitor.awaitNextState(0);
         while (!wanted.test(state.json())) {
-            state = session.monitor.awaitNextState(state.sequenceNumber());
+            state = session.clusterMonitor.awaitNextState(state.sequenceNumber());
         }
         return state.json();
     }
@@ -105,10 +105,10 @@ class SessionsTest {
     @Test
     void failoversAreRecordedWhileNoUserIsLoggedIn() throws InterruptedException {
         var id = sessions.logIn("default", "");
-        var first = Objects.requireNonNull(sessions.find(id));
+        var first = Objects.requireNonNull(sessions.findAndMarkUsed(id));
         await(first, state -> state.path("version").asInt(0) == 1);
         sessions.logOut(id);
-        assertThrows(OperatorException.class, first::markUsed);
+        assertThrows(OperatorException.class, first::requireActiveAndMarkUsed);
         promote(other, one);
 
         var state = await(logIn("default", ""), now -> now.path("version").asInt(0) == 2);
@@ -130,12 +130,12 @@ class SessionsTest {
     void aDeletedUserIsLoggedOut() throws InterruptedException {
         var id = sessions.logIn("reader", PASSWORD);
         sessions.endInvalidSessions();
-        assertNotNull(sessions.find(id));
+        assertNotNull(sessions.findAndMarkUsed(id));
 
         one.onCommand = words -> new FakeResp.Refusal("WRONGPASS invalid username-password pair or user is disabled.");
         other.onCommand = one.onCommand;
         sessions.endInvalidSessions();
-        assertNull(sessions.find(id));
+        assertNull(sessions.findAndMarkUsed(id));
     }
 
     @Test

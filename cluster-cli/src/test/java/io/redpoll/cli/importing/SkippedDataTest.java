@@ -9,10 +9,10 @@ class SkippedDataTest {
     @Test
     void bloomCommandsAreSkippedAfterAValkeyBloomFilter() {
         var skipped = new SkippedData();
-        skipped.addModuleData("ReJSON-RL");
+        skipped.countSkippedModuleData("ReJSON-RL");
         assertFalse(skipped.mustSkipCommand("bf.add"));
 
-        skipped.addModuleData("bloomfltr");
+        skipped.countSkippedModuleData("bloomfltr");
 
         assertTrue(skipped.mustSkipCommand("bf.add"));
         assertFalse(skipped.mustSkipCommand("set"));

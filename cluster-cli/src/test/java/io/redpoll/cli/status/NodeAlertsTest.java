@@ -81,7 +81,7 @@ class NodeAlertsTest {
     void thresholdsMatchThePrometheusAlerts() throws IOException {
         var alerts = Files.readString(Path.of("../deploy/monitoring/alerts.yaml"));
         var limits = Map.of(
-                "RedpollMemoryFull", NodeAlerts.MEMORY_RATIO_MAX,
+                "RedpollMemoryFull", NodeAlerts.MAXMEMORY_USAGE_RATIO_MAX,
                 "RedpollNearKill", NodeAlerts.SYSTEM_MEMORY_RATIO_MAX,
                 "RedpollTooManyConnections", NodeAlerts.CONNECTIONS_RATIO_MAX,
                 "RedpollReplicaBehind", (double) NodeAlerts.REPLICA_LAG_SECONDS_MAX,

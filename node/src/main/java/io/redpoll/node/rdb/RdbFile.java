@@ -24,7 +24,7 @@ public final class RdbFile implements AutoCloseable {
     /// Receives the contents of a file, in their order.
     public interface Visitor {
         /// The source text of a library of functions.
-        void onLibrary(byte[] librarySource);
+        void onFunctionLibrary(byte[] librarySource);
 
         /// A key and its value, valid until the next one.
         void onEntry(Entry entry);
@@ -33,7 +33,7 @@ public final class RdbFile implements AutoCloseable {
         ///
         /// @param moduleTypeName the name of the module's type, 9 characters
         /// @return true to skip the data; false (the default) to fail reading the file
-        default boolean skipsModuleData(String moduleTypeName) {
+        default boolean maySkipModuleData(String moduleTypeName) {
             return false;
         }
     }
@@ -196,7 +196,7 @@ public final class RdbFile implements AutoCloseable {
                         reader.skipString();
                         reader.skipString();
                     }
-                    case RdbOpcode.FUNCTION_LIBRARY -> visitor.onLibrary(reader.readLibrarySource());
+                    case RdbOpcode.FUNCTION_LIBRARY -> visitor.onFunctionLibrary(reader.readLibrarySource());
                     case RdbOpcode.SLOT_INFO -> {
                         reader.readCount();
                         reader.readCount();
@@ -225,7 +225,7 @@ public final class RdbFile implements AutoCloseable {
 
     private static void skipModuleData(RdbReader reader, Visitor visitor) throws RdbException {
         var moduleTypeName = reader.readModuleName();
-        if (!visitor.skipsModuleData(moduleTypeName)) {
+        if (!visitor.maySkipModuleData(moduleTypeName)) {
             throw new RdbException("it holds data of the module type '" + moduleTypeName + "', which no node can load");
         }
         reader.skipModuleData();

@@ -210,7 +210,7 @@ final class RoleChanges {
             if (shardRole.isMaster() && lostWritesCheck.detectLostWrites(hello)) {
                 startupFiles = StartFiles.of(null, localDataset, identity, replyGates.strictConfig());
                 masterLinks.setHasCompleteCopy(false);
-                roleEffects.holdCommands();
+                roleEffects.pauseCommandsForRoleChange();
                 shardRole.stepDown(
                         "a replica may have writes that this node has lost in its restart. The sentinels will elect a"
                                 + " master. If there are no sentinels, send REPLICAOF NO ONE to the node with the newest data");

@@ -120,7 +120,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void holdCommands() {
+    public void pauseCommandsForRoleChange() {
         failoverPause.onMasterUnknown();
         if (masterState.isMaster()) { // it steps down next
             disconnectClientsIfMonitored();
@@ -204,7 +204,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public boolean tryKeepLink(Master newMaster) {
+    public boolean keepLinkIfSameMaster(Master newMaster) {
         lastFollowedMaster = newMaster;
         var link = masterLinks.currentLink();
         return link != null && link.isReusableFor(newMaster);

@@ -145,7 +145,7 @@ final class StandaloneRole {
                             + " writes until the sentinels have elected a master. If there are no sentinels, send"
                             + " REPLICAOF NO ONE to the node with the newest data",
                     Long.toString(role.masterEpoch()));
-            effects.holdCommands();
+            effects.pauseCommandsForRoleChange();
             return;
         }
         if (aofLoadResult != null && aofLoadResult.wasExternallyEdited()) {

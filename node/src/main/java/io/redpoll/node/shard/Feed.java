@@ -32,7 +32,7 @@ public final class Feed implements Quorum.Member {
         long keyCount();
 
         /// The bytes of memory that the data takes.
-        long usedMemory();
+        long usedMemoryBytes();
 
         /// The oldest position from which a replica may continue.
         long oldestResumablePosition();
@@ -217,7 +217,7 @@ public final class Feed implements Quorum.Member {
                 .setHost(masterTerm.master().host())
                 .setPort(masterTerm.master().port())
                 .setKeys(localNode.keyCount())
-                .setMemoryBytes(localNode.usedMemory())
+                .setMemoryBytes(localNode.usedMemoryBytes())
                 .addAllHistory(EpochTables.toWire(history));
     }
 

@@ -81,10 +81,10 @@ public final class FeedReceiver {
         /// Keeps the data in a file, before a master replaces it that has no history in common with it.
         ///
         /// @return false if there was nothing to do, as in a second call
-        boolean backUpUnrelatedData(Master master) throws InterruptedException;
+        boolean tryBackUpUnrelatedData(Master master) throws InterruptedException;
 
         /// Undoes the writes after a position, and keeps them in a file. Returns false if that is not possible.
-        boolean rollBackTo(long position) throws IOException, InterruptedException;
+        boolean tryRollBackTo(long position) throws IOException, InterruptedException;
 
         /// Counts bytes of the journal that are lost without a file that keeps them.
         void countLostBytes(long bytes);
@@ -114,7 +114,7 @@ public final class FeedReceiver {
         void addChunk(ByteString commands, boolean hasMore) throws IOException;
 
         /// Replaces the data and resets the journal. Returns false if the receiver was stopped first.
-        boolean replaceData() throws IOException, InterruptedException;
+        boolean tryReplaceData() throws IOException, InterruptedException;
 
         @Override
         void close();
@@ -460,7 +460,7 @@ public final class FeedReceiver {
             warnAndReconnectLater(refusalReason);
         } else if (!masterMayReplaceData()
                 && masterAcceptanceCheck.commonOffset(history) <= 0
-                && localNode.backUpUnrelatedData(currentMaster)) {
+                && localNode.tryBackUpUnrelatedData(currentMaster)) {
             reconnect(); // the master may have stopped waiting
         } else {
             startSync(welcome, history);
@@ -534,7 +534,7 @@ public final class FeedReceiver {
         fullSync.addChunk(chunk.getCommands(), chunk.getMore());
         long totalBytesReceived = snapshotBytesReceived + chunk.getCommands().size();
         snapshotBytesReceived = totalBytesReceived;
-        if (chunk.getLast() && fullSync.replaceData()) {
+        if (chunk.getLast() && fullSync.tryReplaceData()) {
             fullSyncInProgress = null;
             fullSync.close();
             needsFullSync = false;

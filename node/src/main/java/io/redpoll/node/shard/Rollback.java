@@ -31,7 +31,7 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
                     master);
             return true;
         }
-        if (!isDataUnusable && node.rollBackTo(commonOffset)) {
+        if (!isDataUnusable && node.tryRollBackTo(commonOffset)) {
             return true;
         }
         LOG.log(

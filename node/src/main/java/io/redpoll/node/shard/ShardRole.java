@@ -60,7 +60,7 @@ public final class ShardRole {
         void setHasCompleteCopy(boolean hasCompleteCopy);
 
         /// Holds back the commands of clients, because the master is unknown.
-        void holdCommands();
+        void pauseCommandsForRoleChange();
 
         /// Called after an epoch was promised. Commands continue to wait unless the master is known.
         void onEpochPromised();
@@ -99,7 +99,7 @@ public final class ShardRole {
         void onMasterAssigned(Master master);
 
         /// Notes the master to follow, and returns whether the present link already goes there.
-        boolean tryKeepLink(Master master);
+        boolean keepLinkIfSameMaster(Master master);
 
         /// Replaces the link, if there is one, by a link to this master. The node has already stepped down.
         void startFollowing(Master master) throws IOException;
@@ -195,7 +195,7 @@ public final class ShardRole {
     public PromiseReply promiseEpoch(PromiseRequest request) throws IOException {
         var refusalReason = promiseRefusalReason(request);
         if (refusalReason == null && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
-            roleEffects.holdCommands();
+            roleEffects.pauseCommandsForRoleChange();
             if (isMaster()) {
                 stepDown("epoch " + request.getEpoch() + " was promised");
             }
@@ -373,7 +373,7 @@ public final class ShardRole {
     /// is the master.
     public void stepDownIfSuperseded(Hello replicaHello) {
         if (isMaster() && isSupersededBy(replicaHello)) {
-            roleEffects.holdCommands();
+            roleEffects.pauseCommandsForRoleChange();
             stepDown("a replica has promised epoch " + replicaHello.getPromisedEpoch());
         }
     }
@@ -417,7 +417,7 @@ public final class ShardRole {
 
     /// Follows a master, whatever this node did before.
     public void follow(Master master) throws IOException {
-        if (roleEffects.tryKeepLink(master)) {
+        if (roleEffects.keepLinkIfSameMaster(master)) {
             return;
         }
         if (isMaster()) {

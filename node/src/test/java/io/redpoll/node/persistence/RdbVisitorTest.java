@@ -46,7 +46,7 @@ class RdbVisitorTest {
         try (var file = new RdbFile(path)) {
             file.read(new RdbFile.Visitor() {
                 @Override
-                public void onLibrary(byte[] text) {}
+                public void onFunctionLibrary(byte[] text) {}
 
                 @Override
                 public void onEntry(RdbFile.Entry entry) {
@@ -58,7 +58,7 @@ class RdbVisitorTest {
                 }
 
                 @Override
-                public boolean skipsModuleData(String type) {
+                public boolean maySkipModuleData(String type) {
                     return modules.add(type);
                 }
             });

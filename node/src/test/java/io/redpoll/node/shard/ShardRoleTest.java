@@ -151,7 +151,7 @@ class ShardRoleTest {
         public void setHasCompleteCopy(boolean is) {}
 
         @Override
-        public void holdCommands() {}
+        public void pauseCommandsForRoleChange() {}
 
         @Override
         public void onElected() {
@@ -180,7 +180,7 @@ class ShardRoleTest {
         public void onMasterAssigned(Master master) {}
 
         @Override
-        public boolean tryKeepLink(Master master) {
+        public boolean keepLinkIfSameMaster(Master master) {
             return true;
         }
 

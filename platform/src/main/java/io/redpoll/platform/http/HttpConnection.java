@@ -160,7 +160,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     private void beginExchange(HttpRequest request) {
         try {
             var newExchange = new HttpExchange(channel, request, new URI(request.uri()), limits.timeout());
-            bodyBytesMax = handler.bodyBytesMax(newExchange);
+            bodyBytesMax = handler.requestBodyBytesMax(newExchange);
             exchange = newExchange;
         } catch (URISyntaxException e) {
             refuseRequest(e);
@@ -186,7 +186,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     /// Runs on a virtual thread.
     private void runHandler(HttpExchange currentExchange) {
         try {
-            handler.answer(currentExchange);
+            handler.handleRequest(currentExchange);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.FINE, "Cannot answer an HTTP request", e);
         } finally {

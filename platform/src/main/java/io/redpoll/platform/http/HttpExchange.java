@@ -76,7 +76,7 @@ public final class HttpExchange {
         return request.headers().getAll(name);
     }
 
-    /// The body of the request; null if it was longer than [HttpListener.Handler#bodyBytesMax].
+    /// The body of the request; null if it was longer than [HttpListener.Handler#requestBodyBytesMax].
     public byte @Nullable [] requestBody() {
         return requestBody == null ? null : requestBody.toByteArray();
     }

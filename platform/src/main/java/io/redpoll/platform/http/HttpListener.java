@@ -62,10 +62,10 @@ public final class HttpListener implements AutoCloseable {
     public interface Handler {
         /// Called on a virtual thread. Until it returns, the connection cannot be replaced, so it must not wait for
         /// long on behalf of an unlimited number of peers that have not logged in.
-        void answer(HttpExchange exchange) throws IOException;
+        void handleRequest(HttpExchange exchange) throws IOException;
 
         /// The limit for the body of a request whose headers have arrived. Called on the event loop.
-        default int bodyBytesMax(HttpExchange exchange) {
+        default int requestBodyBytesMax(HttpExchange exchange) {
             return 0;
         }
     }

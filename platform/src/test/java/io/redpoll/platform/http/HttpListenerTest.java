@@ -41,12 +41,12 @@ class HttpListenerTest {
         var limits = new HttpListener.Limits(CONNECTIONS_MAX, 100, timeout);
         opened.add(new HttpListener(address, null, limits, new HttpListener.Handler() {
             @Override
-            public int bodyBytesMax(HttpExchange exchange) {
+            public int requestBodyBytesMax(HttpExchange exchange) {
                 return 5;
             }
 
             @Override
-            public void answer(HttpExchange exchange) throws IOException {
+            public void handleRequest(HttpExchange exchange) throws IOException {
                 var body = exchange.requestBody();
                 if (exchange.path().equals("/stream")) {
                     exchange.beginStreamedResponse();

@@ -39,9 +39,9 @@ public final class Election {
 
     /// What the coordinator knows. No method waits.
     public interface Coordinator {
-        String id();
+        String sentinelId();
 
-        ControlState state();
+        ControlState controlState();
 
         boolean isDown(NodeEntry node, Shard shard);
 
@@ -55,7 +55,7 @@ public final class Election {
         ///
         /// @param shardBeforeAppointment the shard before the appointment
         /// @param leaseRenewedAtNs when the new master last renewed a lease as a replica
-        long leaseExpiryNs(Shard shardBeforeAppointment, long leaseRenewedAtNs);
+        long formerLeasesExpiryNs(Shard shardBeforeAppointment, long leaseRenewedAtNs);
 
         LeaseTerms leaseTerms(Shard shard, String masterId);
 
@@ -78,8 +78,8 @@ public final class Election {
         /// Promotes a node. If it does not answer, that is reported like a refusal.
         void promote(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback);
 
-        /// Commits an entry and applies it to [Coordinator#state()]. If the group does not answer, the caller gives up
-        /// the election.
+        /// Commits an entry and applies it to [Coordinator#controlState()]. If the group does not answer, the
+        /// caller gives up the election.
         void propose(ControlEntry.Builder entry, Consumer<ControlOutcome> callback);
     }
 
@@ -132,7 +132,7 @@ public final class Election {
         this.clock = clock;
         this.candidacy = candidacy;
         this.shardAfterAppointment = shard;
-        this.ballot = Ballot.forSentinel(coordinator.id(), shard, 1 + highestEpoch(shard, coordinator));
+        this.ballot = Ballot.forSentinel(coordinator.sentinelId(), shard, 1 + highestEpoch(shard, coordinator));
         this.promiseRound = askForPromises();
     }
 
@@ -221,10 +221,10 @@ public final class Election {
     private void onAppointmentOutcome(ControlOutcome appointmentOutcome, long leaseRenewedAtNs) {
         var shardBeforeAppointment = ballot.shard();
         shardAfterAppointment =
-                coordinator.state().shard(shardBeforeAppointment.name()).orElse(shardBeforeAppointment);
+                coordinator.controlState().shard(shardBeforeAppointment.name()).orElse(shardBeforeAppointment);
         if (appointmentOutcome.getAccepted()) {
             promiseRound.askRemainingNodes();
-            formerLeasesExpiryNs = coordinator.leaseExpiryNs(shardBeforeAppointment, leaseRenewedAtNs);
+            formerLeasesExpiryNs = coordinator.formerLeasesExpiryNs(shardBeforeAppointment, leaseRenewedAtNs);
             phase = Phase.FENCING;
         } else if (shardAfterAppointment.epoch() == shardBeforeAppointment.epoch()
                 && shardAfterAppointment.entry().getVotersVersion()
@@ -246,7 +246,7 @@ public final class Election {
             request.setLease(winnerPromise.getLease());
         }
         if (!shardAfterAppointment.isStandalone()) {
-            request.setMap(coordinator.state().map());
+            request.setMap(coordinator.controlState().map());
         }
         phase = Phase.REQUESTING;
         transport.promote(ballot.shard(), winnerNode(), request.build(), this::onPromotionReply);

@@ -142,12 +142,12 @@ final class Elections implements Election.Coordinator {
     }
 
     @Override
-    public String id() {
+    public String sentinelId() {
         return coordinatorId;
     }
 
     @Override
-    public ControlState state() {
+    public ControlState controlState() {
         return group.state();
     }
 
@@ -167,7 +167,7 @@ final class Elections implements Election.Coordinator {
     }
 
     @Override
-    public long leaseExpiryNs(Shard shardBeforeAppointment, long renewedAtNs) {
+    public long formerLeasesExpiryNs(Shard shardBeforeAppointment, long renewedAtNs) {
         return leaseGrants.formerLeasesExpiryNs(shardBeforeAppointment, renewedAtNs);
     }
 

@@ -65,7 +65,7 @@ public final class DataReplacement {
     public void replaceByEmptyData() throws IOException, InterruptedException {
         try (var buffer = new ReassemblyBuffer();
                 var emptySync = beginFullSync(0, EpochTable.EMPTY, buffer, 0, () -> false)) {
-            emptySync.replaceData();
+            emptySync.tryReplaceData();
         }
     }
 

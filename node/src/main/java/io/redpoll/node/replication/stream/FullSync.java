@@ -38,7 +38,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// @param epochHistory the epochs before that position
     /// @param partialCommandBuffer an empty buffer for the received parts
     /// @param masterMemoryBytes how much memory the new data needs
-    /// @param isCancelled checked while [#replaceData()] waits for other snapshots
+    /// @param isCancelled checked while [#tryReplaceData()] waits for other snapshots
     FullSync(
             LocalData localDataset,
             Appliers appliers,
@@ -93,7 +93,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
 
     /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
     @Override
-    public boolean replaceData() throws IOException, InterruptedException {
+    public boolean tryReplaceData() throws IOException, InterruptedException {
         Runnable resetJournal = () -> localDataset.journal().resetTo(startPosition, epochHistory);
         if (spillFile == null) {
             closeApplier();

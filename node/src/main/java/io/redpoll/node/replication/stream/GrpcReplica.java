@@ -351,7 +351,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         }
 
         @Override
-        public long usedMemory() {
+        public long usedMemoryBytes() {
             return localDataset.keyspace().usedMemory();
         }
 

@@ -84,12 +84,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public boolean backUpUnrelatedData(Master master) throws InterruptedException {
+    public boolean tryBackUpUnrelatedData(Master master) throws InterruptedException {
         return dataLossPolicy.backUpUnrelatedData(master, () -> isCancelled);
     }
 
     @Override
-    public boolean rollBackTo(long position) throws IOException, InterruptedException {
+    public boolean tryRollBackTo(long position) throws IOException, InterruptedException {
         return dataReplacement.rollBackTo(position, () -> isCancelled);
     }
 
