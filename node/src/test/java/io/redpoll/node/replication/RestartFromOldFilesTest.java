@@ -67,9 +67,10 @@ class RestartFromOldFilesTest {
         assertTrue(empty.promise(5, "S").getGranted());
         assertTrue(empty.promote(5, "S").getPromoted());
         long offers = empty.member.replicas().fullSyncCount();
+        // A replica that accepts this master connects twice: it saves its data in between.
         TestNode.await(
                 "the replica has decided",
-                () -> empty.member.replicas().fullSyncCount() >= offers + 2 || b.keyspace.keyCount(0) == 0);
+                () -> empty.member.replicas().fullSyncCount() >= offers + 3 || b.keyspace.keyCount(0) == 0);
         assertEquals("1", b.call("GET k"));
     }
 
