@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Session;
@@ -316,6 +317,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
         if (command.isRead && command.mayMoveToWorker()) {
             expectWork(Long.MAX_VALUE);
         }
+    }
+
+    /// The server that this node imitates. A process without data has the default dialect.
+    public Dialect dialect() {
+        return keyspaceAccess == null ? Dialect.COMMON : keyspaceAccess.dialect();
     }
 
     /// The whole keyspace, for code shared with callers that are not commands.

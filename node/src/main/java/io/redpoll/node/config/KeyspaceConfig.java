@@ -4,7 +4,8 @@ package io.redpoll.node.config;
 /// `maxmemory-eviction-tenacity`, `lfu-log-factor`, `lfu-decay-time`, `activedefrag`, `import-mode`, and the limits of
 /// compact encodings.
 ///
-/// All but the number of databases may change while the node runs. Any thread reads the current values at each use.
+/// All but the number of databases and the dialect may change while the node runs. Any thread reads the current values
+/// at each use.
 public final class KeyspaceConfig {
     public static final int DATABASES_DEFAULT = 16;
     public static final int DATABASES_MAX = 65_536;
@@ -15,6 +16,7 @@ public final class KeyspaceConfig {
     public static final int LFU_DECAY_MINUTES_DEFAULT = 1;
 
     private final int databaseCount;
+    private final Dialect dialect;
     private volatile long maxmemoryBytes;
     private volatile EvictionPolicy evictionPolicy = EvictionPolicy.NOEVICTION;
     private volatile int evictionSampleCount = EVICTION_SAMPLES_DEFAULT;
@@ -31,10 +33,19 @@ public final class KeyspaceConfig {
     }
 
     public KeyspaceConfig(int databaseCount) {
+        this(databaseCount, Dialect.COMMON);
+    }
+
+    public KeyspaceConfig(int databaseCount, Dialect dialect) {
         if (databaseCount < 1) {
             throw new IllegalArgumentException("databases must be at least 1, not " + databaseCount);
         }
         this.databaseCount = databaseCount;
+        this.dialect = dialect;
+    }
+
+    public Dialect dialect() {
+        return dialect;
     }
 
     public int databaseCount() {

@@ -85,7 +85,7 @@ public final class KeyspaceDirectives {
 
     /// The current settings, which change when the directives do.
     public static KeyspaceConfig createLiveConfig(Config config) {
-        var keyspaceConfig = new KeyspaceConfig(config.get(DATABASES));
+        var keyspaceConfig = new KeyspaceConfig(config.get(DATABASES), ServerConfig.dialect(config));
         config.subscribe(Values::of, values -> values.applyTo(keyspaceConfig)).applyTo(keyspaceConfig);
         return keyspaceConfig;
     }

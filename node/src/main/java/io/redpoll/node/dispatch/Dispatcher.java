@@ -469,18 +469,22 @@ public final class Dispatcher implements Runner, ClientLoop {
         session.reply().truncate(replyStartIndex);
         var transaction = session.transaction();
         if (transaction == null || !transaction.isInMulti() || hasPassedAdmission) {
-            var text = error.wireBytes();
+            var text = textOf(error);
             boolean isTruncated = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
             session.reply().error(isTruncated ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
         } else if (command.name.equals("exec")) {
             // As in Redis: an EXEC that is refused ends the transaction (server.c, rejectCommand).
             sessionWatches.discardTransaction(session);
-            session.reply().error(CommandException.execAborted(error).wireBytes());
+            session.reply().error(textOf(CommandException.execAborted(error)));
         } else {
-            session.reply().error(error.wireBytes());
+            session.reply().error(textOf(error));
             transaction.markQueueingError();
         }
         return hasHandlerRun;
+    }
+
+    private byte[] textOf(CommandException error) {
+        return access.dialect().reword(error.wireBytes());
     }
 
     private void recordCallStats(

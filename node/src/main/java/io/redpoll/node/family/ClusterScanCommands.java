@@ -88,7 +88,7 @@ public final class ClusterScanCommands implements Family {
                 }
                 onlySlot[0] = Call.parseSlot(option.value());
             } else if (option.is("TYPE") && option.hasArgumentsLeft(1)) {
-                typeFilter[0] = ScanCommands.parseTypeFilter(option.value());
+                typeFilter[0] = ScanCommands.parseTypeFilter(call, option.value());
             } else {
                 return false;
             }

@@ -7,6 +7,8 @@ import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.NamePattern;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Type;
 import io.redpoll.node.store.Visitor;
 import io.redpoll.platform.bytes.Slice;
@@ -37,7 +39,7 @@ public final class ScanCommands implements Family {
         var options = ScanOptions.parse(call, 1, option -> {
             boolean isType = option.is("TYPE") && option.hasArgumentsLeft(1);
             if (isType) {
-                typeFilter[0] = parseTypeFilter(option.value());
+                typeFilter[0] = parseTypeFilter(call, option.value());
             }
             return isType;
         });
@@ -51,7 +53,10 @@ public final class ScanCommands implements Family {
     }
 
     /// The type code for a type name. An unknown name gets a code that matches no key.
-    static int parseTypeFilter(Slice name) {
+    static int parseTypeFilter(Call call, Slice name) {
+        if (call.dialect().has(Behavior.SCAN_REFUSES_UNKNOWN_TYPE) && Type.findByName(name) == Type.NONE) {
+            throw CommandException.error("unknown type name '" + name.prefixAsText(128) + "'");
+        }
         int type = Type.findByName(name);
         return type == Type.NONE ? UNKNOWN_TYPE : type;
     }

@@ -129,7 +129,8 @@ final class RedisLibrary {
             runningScript.redisCalls.run(arguments.argumentSlices(), count);
             return runningScript.engine.replyReader.read(run, runningScript.redisCalls.commandReply());
         } catch (CommandException e) {
-            return LuaReplyReader.errorTable(run, run.newString(e.wireBytes()));
+            return LuaReplyReader.errorTable(
+                    run, run.newString(runningScript.dialect().reword(e.wireBytes())));
         } finally {
             arguments.clear();
         }

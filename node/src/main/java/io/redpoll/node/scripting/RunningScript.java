@@ -4,6 +4,7 @@ import io.redpoll.lua.LuaRun;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.error.CommandException;
 import java.util.List;
 import java.util.function.Function;
@@ -73,6 +74,10 @@ final class RunningScript {
         this.holdsAllSlots = holdsAllSlots;
         this.call = call;
         this.commandArguments = isOnEventLoop ? List.of() : truncatedArguments(call);
+    }
+
+    Dialect dialect() {
+        return call.dialect();
     }
 
     private static List<String> truncatedArguments(Call call) {

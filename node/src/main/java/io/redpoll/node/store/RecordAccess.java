@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
@@ -93,6 +94,10 @@ public abstract class RecordAccess {
     /// The limits when the command began. Values are sized by them, so CONFIG SET must not change them half-way.
     EncodingConfig encodingLimits() {
         return encodingLimits;
+    }
+
+    public Dialect dialect() {
+        return config.dialect();
     }
 
     /// Switches to another database, without resetting the count of changes.

@@ -27,4 +27,18 @@ class DialectTest {
             assertEquals("$" + redisVersion, client.ask("EVAL \"return redis.REDIS_VERSION\" 0"));
         }
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            common | SCAN 0 TYPE nosuch                 | [$0, []]
+            valkey | SCAN 0 TYPE nosuch                 | -ERR unknown type name 'nosuch'
+            redis  | EVAL "return redis.pcall('get')" 0 | -ERR Wrong number of args calling Redis command from script
+            valkey | EVAL "return redis.pcall('get')" 0 | -ERR Wrong number of args calling command from script
+            """)
+    void dialectSetsRepliesAndErrors(String dialect, String command, String reply) throws IOException {
+        try (var node = TestServers.start("--dialect", dialect);
+                var client = new RespClient(node.port())) {
+            assertEquals(reply, client.ask(command));
+        }
+    }
 }

@@ -1,0 +1,18 @@
+package io.redpoll.node.config;
+
+/// The behaviors that only some dialects have. Code asks for one with [Dialect#has(Behavior)], and never for the
+/// dialect itself. The [table][DialectTable] describes each, and says which dialects have it.
+public enum Behavior {
+    // Keys and strings
+    SCAN_REFUSES_UNKNOWN_TYPE,
+
+    // Hashes, lists, sets and sorted sets
+
+    // Streams
+
+    // Transactions, scripts and functions
+
+    // Connections, ACL and the server
+
+    // Replication and clusters
+}

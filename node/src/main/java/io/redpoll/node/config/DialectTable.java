@@ -1,0 +1,56 @@
+package io.redpoll.node.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Splitter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+
+/// The one table of all differences between the dialects: the resource `dialects.txt`.
+public final class DialectTable {
+    /// What a row changes.
+    public enum Kind {
+        /// The subject is a [Behavior], and the value describes it.
+        BEHAVIOR,
+
+        /// The subject is the text of an error, with its code, and the value replaces it. Each `{}` in the subject
+        /// stands for any text, which the value repeats at its `{}` of the same number in order.
+        ERROR,
+    }
+
+    /// One difference.
+    ///
+    /// @param dialects their names in lower case
+    record Row(Kind kind, List<String> dialects, String subject, String value) {}
+
+    static final List<Row> ROWS = readRows();
+
+    private DialectTable() {}
+
+    private static List<Row> readRows() {
+        try (var in = Objects.requireNonNull(DialectTable.class.getResourceAsStream("dialects.txt"))) {
+            return new String(in.readAllBytes(), UTF_8)
+                    .lines()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .map(DialectTable::parseRow)
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Row parseRow(String line) {
+        var columns = Splitter.on(" | ").limit(4).splitToList(line);
+        if (columns.size() != 4) {
+            throw new IllegalArgumentException("a row of dialects.txt needs four columns: " + line);
+        }
+        return new Row(
+                Kind.valueOf(columns.get(0).toUpperCase(Locale.ROOT)),
+                Splitter.on(' ').splitToList(columns.get(1)),
+                columns.get(2),
+                columns.get(3));
+    }
+}
