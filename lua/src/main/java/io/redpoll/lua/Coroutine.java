@@ -16,9 +16,10 @@ public final class Coroutine extends LuaObject {
         DEAD
     }
 
-    /// The limit on nested calls before the first stack overflow; `FRAMES_MAX` is the limit after it. Both are as
-    /// in the reference implementation, whose array of calls doubles from 8 up to 16384. The next doubling would
-    /// exceed its limit of 20000, so it is an overflow; after that, the array has exactly 20000 entries.
+    /// The limit on nested calls before the first stack overflow; `FRAMES_MAX_AFTER_OVERFLOW` is the limit after
+    /// it. Both are as in the reference implementation, whose array of calls doubles from 8 up to 16384. The next
+    /// doubling would exceed its limit of 20000, so it is an overflow; after that, the array has exactly 20000
+    /// entries.
     private static final int FRAMES_MAX_BEFORE_OVERFLOW = 16384;
 
     private static final int FRAMES_MAX_AFTER_OVERFLOW = 20000;

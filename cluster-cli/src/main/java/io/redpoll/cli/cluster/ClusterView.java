@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a cluster: the sentinels' map, and the status of each node.
 ///
-/// @param statusByNodeId the status of each node by its id; nodes that do not answer are in `silentNodeErrors`
-///     instead, with the reason
+/// @param statusByNodeId the status of each node by its id; nodes that do not answer are in
+///     `errorByUnresponsiveNodeId` instead, with the reason
 public record ClusterView(
         ClusterMap map, Map<String, StatusReply> statusByNodeId, Map<String, String> errorByUnresponsiveNodeId) {
     private static final long STATUS_TIMEOUT_SECONDS = 10;

@@ -60,8 +60,8 @@ final class ClusterMonitor implements AutoCloseable {
     private Map<String, ActivityStats> latestActivityByNodeId = Map.of();
     private long sampleCount;
 
-    /// The findings of the last check. `checkedSummary` summarizes the state of the cluster before that check
-    /// began.
+    /// The findings of the last check. `fingerprintAtLastCheckup` summarizes the state of the cluster before that
+    /// check began.
     private @Nullable ArrayNode checkupFindings;
 
     private String fingerprintAtLastCheckup = "";

@@ -126,7 +126,8 @@ final class NodeReports {
                 .toList();
     }
 
-    /// Asks the nodes in parallel. Returns the `rows` with the highest values in a column, and the `silent` nodes.
+    /// Asks the nodes in parallel. Returns the `rows` with the highest values in a column, and the
+    /// `unresponsiveNodes` nodes.
     private static JsonNode collectTable(
             Session session,
             List<String> nodeIds,

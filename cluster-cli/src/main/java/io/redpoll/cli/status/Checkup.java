@@ -47,8 +47,8 @@ public final class Checkup {
         }
     }
 
-    /// @param mapBySentinel the cluster map of each sentinel; if a sentinel does not answer, `silentSentinels` has
-    ///     the reason
+    /// @param mapBySentinel the cluster map of each sentinel; if a sentinel does not answer,
+    ///     `unreachableSentinelErrors` has the reason
     /// @param sentinelAccessErrors why each sentinel that answers does not accept the login of this tool
     /// @param failoverProblems what the sentinels say prevents a failover
     /// @param slotOwnersByNode by node id: for each slot, the id of the master to which the node redirects

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// @param awaitedTypeCode the type of value that is needed, one of [io.redpoll.node.store.Type]; the wait continues if
 ///     the key gets another type
 /// @param timeoutMs when to reply with nil; 0 for no timeout
-/// @param failsOnKeyDeletion whether `retry` also runs, and throws an error, if one of the keys is deleted or gets
-///     another type; otherwise the wait continues
+/// @param failsOnKeyDeletion whether `retryAction` also runs, and throws an error, if one of the keys is deleted or
+///     gets another type; otherwise the wait continues
 /// @param nextRetryDelayMs supplies the milliseconds until the command is retried even if no key has changed, 0 or
 ///     less to retry now; null to retry only after a change
 /// @param retryAction runs the command again, each time that one of the keys was changed and has the type

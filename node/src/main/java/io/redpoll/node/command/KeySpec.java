@@ -5,8 +5,8 @@ sealed interface KeySpec {
     /// The keys in a fixed range of positions.
     ///
     /// @param firstKeyIndex the index of the first key; the command name has index 0
-    /// @param lastKeyOffset the index of the last key, relative to `first`; if negative, from the end: −1 is the
-    ///     last argument
+    /// @param lastKeyOffset the index of the last key, relative to `firstKeyIndex`; if negative, from the end: −1
+    ///     is the last argument
     record Range(int firstKeyIndex, int lastKeyOffset, int keyStep) implements KeySpec {}
 
     /// The keys that follow an argument with their number, such as `numkeys`.

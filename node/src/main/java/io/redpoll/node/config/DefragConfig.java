@@ -4,8 +4,8 @@ package io.redpoll.node.config;
 ///
 /// @param wastedBytesMin wasted bytes below which nothing is done
 /// @param wasteLowerThresholdPercent waste, relative to the memory in use, at which defragmentation starts, with
-///     `cycleMinPercent` of one processor's time
-/// @param wasteUpperThresholdPercent waste at which `cycleMaxPercent` of the time is spent
+///     `cpuPercentMin` of one processor's time
+/// @param wasteUpperThresholdPercent waste at which `cpuPercentMax` of the time is spent
 public record DefragConfig(
         boolean isEnabled,
         long wastedBytesMin,
@@ -17,7 +17,7 @@ public record DefragConfig(
     /// only one reference.
     public static final DefragConfig DEFAULT = new DefragConfig(true, 10L << 20, 10, 100, 1, 25);
 
-    /// Replaces the default of `cycleMaxPercent` while the allocator holds a tenth more than `maxmemory`.
+    /// Replaces the default of `cpuPercentMax` while the allocator holds a tenth more than `maxmemory`.
     private static final int URGENT_CPU_PERCENT = 80;
 
     /// Whether there is enough waste to start.

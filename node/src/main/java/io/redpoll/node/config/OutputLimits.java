@@ -13,7 +13,7 @@ public record OutputLimits(Limit normalClientLimit, Limit replicaLimit, Limit su
     /// The limits for one kind of connection; 0 means no limit.
     ///
     /// @param hardLimitBytes the connection is closed at once if its unsent output exceeds this
-    /// @param softLimitBytes the connection is closed if its unsent output exceeds this for `softSeconds`
+    /// @param softLimitBytes the connection is closed if its unsent output exceeds this for `softLimitSeconds`
     public record Limit(long hardLimitBytes, long softLimitBytes, int softLimitSeconds) {
         /// Returns this limit, with the hard limit capped at the memory that the process has for buffers.
         Limit cappedBy(ProcessMemoryLimit memoryLimit) {

@@ -44,7 +44,7 @@ public final class HeldSlots {
     private int singleLockedSlot = NO_SLOT;
     private boolean holdsAllSlots;
 
-    /// The slots to lock; the first `lockedCount` of them are locked.
+    /// The slots to lock; the first `lockedSlotCount` of them are locked.
     private int[] slotsToLock = new int[16];
 
     private int slotsToLockCount;

@@ -125,7 +125,7 @@ public final class BloomFilterCommands implements Family {
         }));
     }
 
-    /// @param acceptedCount how many items were added or found, before the end or the `refusal`
+    /// @param acceptedCount how many items were added or found, before the end or the `stopError`
     private record Additions(
             int acceptedCount,
             BitSet wasItemAdded,

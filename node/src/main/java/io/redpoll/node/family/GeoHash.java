@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 /// Converts between geographic positions and scores: 26 bits of longitude and 26 of latitude, interleaved, so that a
-/// square of the grid is one range of scores. A *cell* is a square with `step` bits of longitude and of latitude; these
-/// bits are its number.
+/// square of the grid is one range of scores. A *cell* is a square with `precisionBits` bits of longitude and of
+/// latitude; these bits are its number.
 final class GeoHash {
     static final double LONGITUDE_MAX = 180;
 
@@ -106,8 +106,8 @@ final class GeoHash {
         return cell << (2 * (PRECISION_BITS_MAX - precisionBits));
     }
 
-    /// The precision (`step`) at which a cell and its eight neighbours cover everything within a distance of a
-    /// position.
+    /// The precision (`precisionBits`) at which a cell and its eight neighbours cover everything within a distance
+    /// of a position.
     static int precisionBitsForRadius(double radiusMeters, double latitude) {
         if (radiusMeters == 0) {
             return PRECISION_BITS_MAX;

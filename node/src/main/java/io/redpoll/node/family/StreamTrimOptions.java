@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class StreamTrimOptions {
     /// The default LIMIT of an approximate trim is the number of entries in this many full chunks, but at most
     /// `DEFAULT_LIMIT_MAX`. If the number of entries in a chunk is unlimited, the default is
-    /// `LIMIT_FOR_UNBOUNDED_CHUNKS` (t_stream.c).
+    /// `DEFAULT_LIMIT_IF_CHUNKS_UNBOUNDED` (t_stream.c).
     private static final long DEFAULT_LIMIT_CHUNKS = 100;
 
     private static final long DEFAULT_LIMIT_MAX = 1_000_000;

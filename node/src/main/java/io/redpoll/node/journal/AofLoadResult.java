@@ -6,12 +6,12 @@ import java.util.List;
 ///
 /// @param hasFiles false if there was no file at all, as on a new node
 /// @param endPosition the position after the last record; the journal continues there
-/// @param epochHistory the epochs of the loaded history; empty if `isEdited`
+/// @param epochHistory the epochs of the loaded history; empty if `wasExternallyEdited`
 /// @param wasExternallyEdited whether the files were edited or written by another server. They can be loaded, but
 ///     their positions mean nothing to other nodes: a replica asks for a full resynchronization, a master begins a new
 ///     epoch (newer than `lastEpoch`), and both rewrite the file
 /// @param mayLackRecentWrites whether the node has run with `appendonly no` since the last record
-/// @param lastEpoch the newest epoch in the files, `isEdited` or not; 0 for none
+/// @param lastEpoch the newest epoch in the files, `wasExternallyEdited` or not; 0 for none
 /// @param commandCount the number of commands that were passed to the sink
 /// @param truncatedBytes how many bytes of an incomplete record were cut off
 /// @param warnings messages to log, each naming a file and a byte offset

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// If the disk is full and the [DiskReserve] is used up, the thread waits for room, and then continues in the middle of
 /// its batch. Any other I/O error is fatal.
 ///
-/// The writer's thread owns `currentIncrement`, `batch` and `reader`. This object's monitor guards the
+/// The writer's thread owns `currentIncrementalFile`, `batch` and `reader`. This object's monitor guards the
 /// rewrites. The class is long because writing, flushing and the switch to the next increment share that thread
 /// and its position.
 public final class AofWriter implements AutoCloseable {
@@ -73,7 +73,7 @@ public final class AofWriter implements AutoCloseable {
     private long journalResetCount;
     private long nextRecordPosition;
 
-    /// The position at which `currentIncrement` begins; -1 if it was reopened.
+    /// The position at which `currentIncrementalFile` begins; -1 if it was reopened.
     private long incrementStartPosition = -1;
 
     private CompletableFuture<?> backgroundSync = CompletableFuture.completedFuture(null);
@@ -482,7 +482,8 @@ public final class AofWriter implements AutoCloseable {
         long frameAddress = reader.polledAddress();
         long endAddress = frameAddress + reader.polledBytes();
         while (frameAddress < endAddress) {
-            // A rewrite sets `pendingRewrite` before any record after its cut is appended, so this check cannot
+            // A rewrite sets `rewriteAwaitingRotation` before any record after its cut is appended, so this check
+            // cannot
             // miss the cut.
             var cut = rewriteAwaitingRotation;
             if (cut != null
@@ -561,7 +562,7 @@ public final class AofWriter implements AutoCloseable {
         }
     }
 
-    /// Creates the increment that begins at `position`.
+    /// Creates the increment that begins at `journalPosition`.
     private IncrementalAofFile createIncrementalFile() throws IOException {
         var entry = files.nextIncrementalFileEntry();
         var temporaryPath = files.temporaryPathOf(entry);

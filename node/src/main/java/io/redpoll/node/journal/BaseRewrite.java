@@ -31,7 +31,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     private @Nullable Output output;
     private long writtenBytes;
 
-    /// The increment that begins where the new base ends; set before `rotationLatch`.
+    /// The increment that begins where the new base ends; set before `fileRotatedLatch`.
     private volatile Manifest.@Nullable Entry firstIncrementalFile;
 
     private volatile boolean isSuperseded;

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /// A part of the journal in one piece of memory: complete frames, followed by zeros.
 ///
 /// Appenders reserve space by adding to `tail`. The first appender whose frame does not fit seals the chunk at the
-/// offset where its frame would have begun. From then on `tail` stays beyond `capacity`, so that an appender with a
-/// stale reference cannot reserve space here.
+/// offset where its frame would have begun. From then on `tail` stays beyond `capacityBytes`, so that an appender with
+/// a stale reference cannot reserve space here.
 ///
 /// A chunk may be reused. `startPosition` is set before `tail` is reset, and appenders read `startPosition`
 /// after they reserve. So if an appender with a stale reference does get space, it appends correctly to the
@@ -38,7 +38,7 @@ final class Chunk {
     /// Bytes in use once the chunk is sealed; unknown before that.
     volatile long usedBytesWhenSealed = Long.MAX_VALUE;
 
-    /// The next chunk; set after `sealedBytes`.
+    /// The next chunk; set after `usedBytesWhenSealed`.
     volatile @Nullable Chunk next;
 
     // Guarded by the journal's lock: the number of readers at this chunk, and whether the journal still needs it.
@@ -63,7 +63,7 @@ final class Chunk {
     }
 
     /// Reserves space for a frame of `bytes` bytes and returns its offset in the chunk. The frame fits only if
-    /// that offset plus `bytes` is at most `capacity`.
+    /// that offset plus `bytes` is at most `capacityBytes`.
     long reserveAndGetOffset(long bytes) {
         return (long) RESERVED_END_HANDLE.getAndAdd(this, bytes);
     }

@@ -230,7 +230,8 @@ public final class Journal implements AutoCloseable {
     private Chunk awaitNextChunk(Chunk fullChunk) {
         lock.lock();
         try {
-            // The second condition is needed because `full` may have been reused meanwhile, and be the current chunk
+            // The second condition is needed because `fullChunk` may have been reused meanwhile, and be the current
+            // chunk
             // again.
             while (currentChunk == fullChunk && fullChunk.tail() > fullChunk.capacityBytes) {
                 currentChunkChanged.awaitUninterruptibly();

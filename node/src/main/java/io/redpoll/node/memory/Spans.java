@@ -53,8 +53,8 @@ final class Spans {
     /// The regions that have not changed since their free spans were discarded.
     private final BitSet regionsWithFreeSpansDiscarded = new BitSet();
 
-    /// Regions with nothing in use. `warmEmptyRegions` still have their pages; `coldEmptyRegions` have returned
-    /// them to the system.
+    /// Regions with nothing in use. `residentEmptyRegions` still have their pages; `nonResidentEmptyRegions` have
+    /// returned them to the system.
     private final ArrayDeque<Integer> residentEmptyRegions = new ArrayDeque<>();
     private final ArrayDeque<Integer> nonResidentEmptyRegions = new ArrayDeque<>();
 

@@ -61,7 +61,7 @@ final class SlotChanges implements AutoCloseable {
     private final Set<byte[]> keysToCopyAgain = new TreeSet<>(Arrays::compareUnsigned);
     private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(RECOPY_KEY_BYTES_MAX);
 
-    /// The slot that is partly copied: its keys whose hash is below `copiedHashEnd`, unsigned.
+    /// The slot that is partly copied: its keys whose hash is below `copiedKeyHashLimit`, unsigned.
     private int partlyCopiedSlot = -1;
 
     private long copiedKeyHashLimit;

@@ -57,11 +57,12 @@ public final class Invalidator {
     /// session, with this thread's own marker.
     private final TreeMap<byte[], Object> lastWriterByChangedKey = new TreeMap<>(Arrays::compareUnsigned);
 
-    /// The sessions and markers that are values in `changedKeys`. May also contain some that were overwritten there.
+    /// The sessions and markers that are values in `lastWriterByChangedKey`. May also contain some that were
+    /// overwritten there.
     private final Set<Object> writingSessions = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /// The size of the messages about the keys in `changedKeys`. If it exceeds [#KEY_NAMES_BYTES_MAX], the names
-    /// are dropped.
+    /// The size of the messages about the keys in `lastWriterByChangedKey`. If it exceeds [#KEY_NAMES_BYTES_MAX],
+    /// the names are dropped.
     private long pendingBroadcastBytes;
 
     /// The size of the invalidations for the current session since its last reply. If it exceeds

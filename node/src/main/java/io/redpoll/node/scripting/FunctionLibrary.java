@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param functionsByName the functions by lower-case name, in the order of their registration
 /// @param executionLock the lock that is held while a function runs; taken after slot locks, never before
 /// @param memoryUsage the heap memory that the library uses
-/// @param capturedVariables the variables that its functions share; guarded by `lock`
+/// @param capturedVariables the variables that its functions share; guarded by `executionLock`
 record FunctionLibrary(
         String name,
         LuaString source,

@@ -76,8 +76,8 @@ public final class Glob {
         return textIndex == text.length() && patternIndex == pattern.length() ? comparedBytes : -comparedBytes;
     }
 
-    /// Matches the pattern element at index `patternIndex` against one byte. Returns the index `next` of the
-    /// following element if it matches, otherwise `~next`.
+    /// Matches the pattern element at index `patternIndex` against one byte. Returns the index `nextPatternIndex`
+    /// of the following element if it matches, otherwise `~next`.
     private static int matchPatternElement(Slice pattern, int patternIndex, byte textByte, boolean ignoresCase) {
         return switch (pattern.at(patternIndex)) {
             case '?' -> patternIndex + 1;

@@ -231,7 +231,7 @@ final class HandOver {
         return false;
     }
 
-    /// Limits the election to the chosen successor. Call it only after `tryPrepare` has succeeded.
+    /// Limits the election to the chosen successor. Call it only after `tryChooseAndSyncSuccessor` has succeeded.
     Ballot.Candidacy candidacy() {
         return Ballot.Candidacy.onlyNode(Objects.requireNonNull(successor).getId(), request.getForce());
     }

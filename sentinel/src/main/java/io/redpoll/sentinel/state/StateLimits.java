@@ -365,7 +365,8 @@ public record StateLimits(long heapBudgetBytes) {
     }
 
     /// The size of the map as nodes measure it, once its transfers have ended. A node with the same heap accepts a
-    /// quarter of `heapBytes`. The end of a transfer is never refused, and can turn each of its ranges into three.
+    /// quarter of `heapBudgetBytes`. The end of a transfer is never refused, and can turn each of its ranges into
+    /// three.
     private static long mapBytesOnNodes(ControlSnapshot state) {
         var transfers = ClusterMap.newBuilder().addAllTransfers(state.getMap().getTransfersList());
         return serializedPlusParsedBytes(state.getMap()) + 2 * serializedPlusParsedBytes(transfers.build());
