@@ -17,7 +17,7 @@ import java.util.Map;
 public enum Dialect {
     /// Redis 7.2, the common ancestor of current Redis and Valkey.
     COMMON("redis", "7.2.4", "7.2.4"),
-    REDIS("redis", "8.6.0", "8.6.0"),
+    REDIS("redis", "8.8.0", "8.8.0"),
     VALKEY("valkey", "9.1.0", "7.2.4");
 
     private final String serverName;

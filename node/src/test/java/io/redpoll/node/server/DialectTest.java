@@ -13,7 +13,7 @@ class DialectTest {
     @ParameterizedTest
     @CsvSource({
         "common, redis, 7.2.4, 7.2.4, server_name:redpoll",
-        "redis, redis, 8.6.0, 8.6.0, server_name:redpoll",
+        "redis, redis, 8.8.0, 8.8.0, server_name:redpoll",
         "valkey, valkey, 9.1.0, 7.2.4, valkey_version:9.1.0",
     })
     void dialectSetsTheReportedServerNameAndVersion(
