@@ -22,6 +22,9 @@ public enum RdbVersion {
     /// For Redis 8.6 and later.
     REDIS_8_6("13", "REDIS", 13, FieldTimes.REDIS),
 
+    /// For Redis 8.8 and later.
+    REDIS_8_8("14", "REDIS", 14, FieldTimes.REDIS),
+
     /// For Valkey 9 and later.
     VALKEY_9("80", "VALKEY", 80, FieldTimes.VALKEY);
 
@@ -76,7 +79,7 @@ public enum RdbVersion {
 
     /// Whether streams contain the ids of idempotent producers, as of Redis 8.6.
     public boolean storesStreamProducerIds() {
-        return this == AUTO || this == REDIS_8_6;
+        return this == AUTO || this == REDIS_8_6 || this == REDIS_8_8;
     }
 
     /// Whether streams store when each consumer was last active, as of Redis 7.2.

@@ -183,8 +183,8 @@ public final class RdbFile implements AutoCloseable {
     public long readRdbPreamble(Visitor visitor) throws IOException {
         var reader = new RdbReader(mappedFile.address(), mappedFile.byteSize());
         try (reader) {
-            int rdbVersion = RdbHeader.readVersion(mappedFile.address(), reader);
-            var entry = new Entry(rdbVersion, reader);
+            var header = RdbHeader.read(mappedFile.address(), reader);
+            var entry = new Entry(Math.min(header.version(), RdbType.READABLE_VERSION_MAX), reader);
             for (int opcode = reader.readByte(); opcode != RdbOpcode.END_OF_FILE; opcode = reader.readByte()) {
                 switch (opcode) {
                     case RdbOpcode.SELECT_DATABASE -> entry.database = (int) reader.readCount();
@@ -213,7 +213,7 @@ public final class RdbFile implements AutoCloseable {
                     }
                 }
             }
-            if (RdbHeader.hasChecksum(rdbVersion)) {
+            if (header.hasChecksum()) {
                 verifyChecksum(reader);
             }
             return reader.position();

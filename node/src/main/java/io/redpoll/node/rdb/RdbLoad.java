@@ -32,7 +32,6 @@ public final class RdbLoad {
     private final LoadProgress progress;
     private final RdbLoaders parallelLoaders;
 
-    private int rdbVersion;
     private long checksum;
     private long checksummedBytes;
     private int currentDatabase;
@@ -79,7 +78,7 @@ public final class RdbLoad {
     public long loadFile(LibrarySink librarySink) throws IOException {
         long entryStartPosition = 0;
         try {
-            rdbVersion = RdbHeader.readVersion(fileAddress, reader);
+            var header = RdbHeader.read(fileAddress, reader);
             while (true) {
                 entryStartPosition = reader.position();
                 int opcode = reader.readByte();
@@ -100,7 +99,9 @@ public final class RdbLoad {
                 }
             }
             submitScannedPart();
-            verifyChecksum();
+            if (header.hasChecksum()) {
+                verifyChecksum();
+            }
             parallelLoaders.awaitAllParts();
             if (parallelLoaders.emptyKeysSkipped() > 0) {
                 LOG.log(
@@ -253,9 +254,6 @@ public final class RdbLoad {
     }
 
     private void verifyChecksum() throws RdbException {
-        if (!RdbHeader.hasChecksum(rdbVersion)) {
-            return;
-        }
         updateChecksum(reader.position());
         long storedChecksum = reader.readLongLE();
         if (!verifiesChecksum) {

@@ -88,7 +88,7 @@ class FilesOfOtherServersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"auto,REDIS0010", "12,REDIS0012", "80,VALKEY080"})
+    @CsvSource({"auto,REDIS0010", "12,REDIS0012", "14,REDIS0014", "80,VALKEY080"})
     void newerRdbVersionKeepsFieldTtls(String version, String header) throws IOException {
         install("redis-8.6");
         try (var node = start("--rdb-version", version);

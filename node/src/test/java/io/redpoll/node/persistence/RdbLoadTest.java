@@ -159,6 +159,13 @@ class RdbLoadTest {
     }
 
     @Test
+    void newerVersionsAreLoaded() throws IOException {
+        for (var header : List.of("REDIS0014", "REDIS0042", "VALKEY081")) {
+            assertEquals(1, load(bytes(header, 0, 1, "k", 1, "v", 0xff), false));
+        }
+    }
+
+    @Test
     void errorNamesUnsupportedData() {
         // the first 54 bits of the module id are 0, which encodes the name AAAAAAAAA
         var module = bytes("REDIS0010", 0xfe, 0, 7, 1, "k", 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
@@ -166,7 +173,7 @@ class RdbLoadTest {
         var data = bytes("REDIS0010", 0xf7, 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
         assertRefused(data, "it holds data of the module 'AAAAAAAAA', which is not supported");
         assertRefused(bytes("REDIS0010", 0xfe, 16, 0xff), "it has keys in database 16, and there are 16 here");
-        assertRefused(bytes("REDIS0042", 0xff), "it has version 42 of the format, which is not supported");
+        assertRefused(bytes("REDIS0000", 0xff), "the version of the format is not a positive number");
         assertRefused(bytes("REDIS0010", 77, 1, "k"), "values of type 77 are not supported");
     }
 
