@@ -34,6 +34,9 @@ final class ArgumentValues {
             msetex unix-time-milliseconds : ~moment ~moment ~moment -1
             timestamp               : ~second ~second 1
 
+            increx lowerbound       : -5 0 1 10 1.5
+            increx upperbound       : 0 3 10 100 1.5
+            increx unix-time-seconds : ~second ~second ~second 1
             ifdeq-digest            = 0123456789abcdef e6c632b61e964e1f
             ifdne-digest            = 0123456789abcdef e6c632b61e964e1f
             cursor                  = 0 0 0 0 0 0 x

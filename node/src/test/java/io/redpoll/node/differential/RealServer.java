@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/// The servers that a node is compared with: Valkey 9.1 and Redis 8.6.
+/// The servers that a node is compared with: Valkey 9.1 and Redis 8.8.
 enum RealServer {
     VALKEY("VALKEY_SERVER", "An"),
     REDIS("REDIS_8_SERVER", "Anoc");

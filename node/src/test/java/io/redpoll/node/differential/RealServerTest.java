@@ -15,19 +15,27 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Compares a node with real servers: the same commands must give the same replies and events, serve the same blocked
 /// clients, and leave the same data, also on the node's replica.
 ///
-/// `differential.txt` lists the known differences. `-Ddifferential.batches=1000` sets the number of random batches.
+/// `differential.txt` lists the known differences. `docs/contributing.md` describes the properties that make the run
+/// longer, or select a part of it.
 @Needs(REAL_SERVER)
 class RealServerTest {
     private static final int BATCHES =
             Integer.getInteger("differential.batches", Tier.current().pick(9, 36, 4000));
+
+    /// Must match the whole [name][Subject#name()] of a subject.
+    private static final Pattern SELECTED_SUBJECTS = selection("subjects");
+
+    /// Must occur in the steps of a fixed case, or of the example of an excuse.
+    private static final Pattern SELECTED_EXAMPLES = selection("examples");
 
     /// The limits are so small that a few elements change the encoding, or fill a chunk of a stream.
     private static final String[] SETTINGS = {
@@ -72,7 +80,7 @@ class RealServerTest {
     private final Map<String, String> failures = new LinkedHashMap<>();
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("selectedServers")
     void nodeBehavesLikeARealServer(RealServer server, @TempDir Path directory) throws IOException {
         // With one event loop, CLIENT LIST does not show a client as blocked after it was served.
         try (var real = server.start(directory, SETTINGS);
@@ -80,7 +88,8 @@ class RealServerTest {
                 var replica = TestServers.start(settingsWith("--replicaof", "127.0.0.1 " + node.port()));
                 var comparison = new Comparison(real.port(), node.port(), replica.port())) {
             var excuses = Excuse.of(server);
-            for (var steps : CASES) {
+            for (var steps :
+                    CASES.stream().filter(SELECTED_EXAMPLES.asPredicate()).toList()) {
                 for (int protocol = 2; protocol <= 3; protocol++) {
                     comparison
                             .run(Step.parseAll(steps), excuses, protocol, "E" + server.eventClasses())
@@ -90,13 +99,16 @@ class RealServerTest {
             for (var excuse : excuses) {
                 checkIsNeeded(excuse, excuses, comparison, "E" + server.eventClasses());
             }
-            var documented = CommandDocs.of(real.port());
+            var subjects = Subject.ALL.stream()
+                    .filter(subject -> SELECTED_SUBJECTS.matcher(subject.name()).matches())
+                    .toList();
+            var documented = commandsOfBoth(real.port(), node.port(), subjects);
             var seeds = new Random(Seed.constantUntilFullRun());
-            for (int batch = 0; batch < BATCHES; batch++) {
+            for (int batch = 0; batch < BATCHES && !subjects.isEmpty(); batch++) {
                 var random = new Random(seeds.nextLong());
                 int protocol = 2 + random.nextInt(2);
                 var events = (random.nextBoolean() ? "K" : "E") + server.eventClasses();
-                var subject = Subject.ALL.get(batch % Subject.ALL.size());
+                var subject = subjects.get(batch % subjects.size());
                 var origin = "batch " + batch + ", RESP" + protocol;
                 comparison
                         .run(
@@ -112,6 +124,31 @@ class RealServerTest {
         assertTrue(failures.isEmpty(), () -> report(server));
     }
 
+    private static Pattern selection(String property) {
+        return Pattern.compile(System.getProperty("differential." + property, ".*"), Pattern.CASE_INSENSITIVE);
+    }
+
+    static Stream<RealServer> selectedServers() {
+        var selected = selection("servers");
+        return Stream.of(RealServer.values())
+                .filter(server -> selected.matcher(server.dialect()).matches());
+    }
+
+    /// The server's commands that the node has, too. A missing command of the subjects is one failure, and is not
+    /// sent, because it would end most batches early.
+    private List<CommandDocs> commandsOfBoth(int realPort, int nodePort, List<Subject> subjects) throws IOException {
+        var ourNames = CommandDocs.of(nodePort).stream().map(CommandDocs::name).toList();
+        var shared = new ArrayList<CommandDocs>();
+        for (var command : CommandDocs.of(realPort)) {
+            if (ourNames.contains(command.name())) {
+                shared.add(command);
+            } else if (subjects.stream().anyMatch(subject -> subject.groups().contains(command.group()))) {
+                failures.put(command.name(), "The node lacks the command " + command.name());
+            }
+        }
+        return shared;
+    }
+
     private static String[] settingsWith(String... more) {
         return Stream.concat(Stream.of(SETTINGS), Stream.of(more)).toArray(String[]::new);
     }
@@ -121,7 +158,9 @@ class RealServerTest {
             throws IOException {
         var others = new ArrayList<>(all);
         others.remove(excuse);
-        for (var example : excuse.examples()) {
+        for (var example : excuse.examples().stream()
+                .filter(SELECTED_EXAMPLES.asPredicate())
+                .toList()) {
             var steps = Step.parseAll(example);
             comparison.run(steps, all, 2, events).ifPresent(failure -> add(failure, "the example " + example));
             if (comparison.run(steps, others, 2, events).isEmpty()) {

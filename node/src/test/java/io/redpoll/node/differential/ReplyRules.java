@@ -89,9 +89,23 @@ final class ReplyRules {
 
     private static Reply ofStream(Reply reply) {
         return withDeliveryTimes(withFields(
-                withFields(withoutUnusedProducers(reply), TIME_FIELDS, ReplyRules::milliseconds),
+                withFields(withoutUnusedProducers(withoutZeroNackCounts(reply)), TIME_FIELDS, ReplyRules::milliseconds),
                 HIDDEN_FIELDS,
                 _ -> HIDDEN));
+    }
+
+    /// Removes the `nacked-count` of each group that has no entry released by XNACK. A node does not show it.
+    private static Reply withoutZeroNackCounts(Reply original) {
+        var reply = withEach(original, ReplyRules::withoutZeroNackCounts);
+        var items = new ArrayList<>(reply.items());
+        for (int i = 0; i + 1 < items.size(); i += 2) {
+            if (items.get(i).text().equals("nacked-count")
+                    && items.get(i + 1).text().equals("0")) {
+                items.subList(i, i + 2).clear();
+                return reply.withItems(items);
+            }
+        }
+        return reply;
     }
 
     /// Redis shows the fields for idempotent producers for every stream, a node only once they were used. So they are

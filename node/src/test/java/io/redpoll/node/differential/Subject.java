@@ -23,6 +23,11 @@ record Subject(List<String> groups, boolean waitsForSeveralKeys) {
             new Subject(List.of("list", "sorted-set"), true),
             new Subject(List.of("stream"), true));
 
+    /// The groups with `+` between them, such as `set+sorted-set`.
+    String name() {
+        return String.join("+", groups);
+    }
+
     private static Subject of(String... groups) {
         return new Subject(List.of(groups), false);
     }
