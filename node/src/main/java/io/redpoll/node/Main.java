@@ -92,10 +92,12 @@ public final class Main {
         var processConfig = ProcessConfig.of(config);
         var roleLetterSource = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.ROLE_STARTING);
         Supplier<Character> currentRoleLetter = () -> roleLetterSource.get().get();
+        var syslog = ProcessConfig.openSyslog(config);
         RedisLogFormatter.install(
                 newLogFormatter(currentRoleLetter, processConfig),
                 processConfig.logLevel().lowestJavaLevel(),
-                processConfig.logFile());
+                processConfig.logFile(),
+                syslog);
         config.subscribe(ProcessConfig::of, next -> {
             RedisLogFormatter.setLogLevel(next.logLevel().lowestJavaLevel());
             RedisLogFormatter.replaceFormatter(newLogFormatter(currentRoleLetter, next));
@@ -104,6 +106,9 @@ public final class Main {
         char initialRoleLetter =
                 startsAsReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;
         roleLetterSource.set(() -> initialRoleLetter);
+        if (syslog != null) {
+            syslog.unreachableWarning().ifPresent(LOG::warning);
+        }
         if (ServiceManager.isSupervisorMissing(processConfig.supervisionMode())) {
             LOG.log(
                     Level.WARNING,

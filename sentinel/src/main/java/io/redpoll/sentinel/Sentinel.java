@@ -270,14 +270,18 @@ public final class Sentinel implements AutoCloseable {
     /// The start counts as successful before the other sentinels are found, because they may be started after this one.
     private static void run(SentinelConfig config, List<String> ignoredDirectives, ServiceManager systemd)
             throws IOException, InterruptedException {
-        var log =
-                new SentinelLog(openLogOutput(config.processConfig().logFile()), Clock.system(ZoneId.systemDefault()));
+        var syslog = ProcessConfig.openSyslog(config.directives().config());
+        var log = new SentinelLog(
+                openLogOutput(config.processConfig().logFile()), syslog, Clock.system(ZoneId.systemDefault()));
         log.configure(config.processConfig());
         log.redirectLibraryLogs();
         RedisLogFormatter.logUncaughtExceptions();
         log.notice("The data of this sentinel is in " + config.directory());
         if (!ignoredDirectives.isEmpty()) {
             log.notice("Directives without effect: " + String.join(", ", ignoredDirectives));
+        }
+        if (syslog != null) {
+            syslog.unreachableWarning().ifPresent(log::warning);
         }
         if (ServiceManager.isSupervisorMissing(config.processConfig().supervisionMode())) {
             log.warning("supervised " + config.processConfig().supervisionMode()

@@ -153,21 +153,6 @@ final class OtherDirectives {
         declareIgnoredText("server-cpulist", "").withAliases("server_cpulist").immutable();
         declareIgnoredYesNo("set-proc-title", true).immutable();
         declareIgnoredNumber("socket-mark-id", 0, 0, INT_MAX);
-        ALL.yesNo("syslog-enabled", false).immutable().unsupported("logging to syslog is not supported; use logfile");
-        declareIgnoredChoice(
-                        "syslog-facility",
-                        "local0",
-                        "user",
-                        "local0",
-                        "local1",
-                        "local2",
-                        "local3",
-                        "local4",
-                        "local5",
-                        "local6",
-                        "local7")
-                .immutable();
-        declareIgnoredText("syslog-ident", "redis").immutable();
         declareIgnoredNumber("tls-auto-reload-interval", 0, 0, INT_MAX);
         declareIgnoredYesNo("use-exit-on-panic", false).hidden();
     }

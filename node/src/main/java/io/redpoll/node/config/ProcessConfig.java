@@ -1,7 +1,9 @@
 package io.redpoll.node.config;
 
 import io.redpoll.node.metrics.RedisLogFormatter;
+import io.redpoll.platform.process.Syslog;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// Settings of the process: its log, its pid file, its shutdown.
 ///
@@ -38,6 +40,13 @@ public record ProcessConfig(
     static final Setting<RedisLogFormatter.TimestampFormat> LOG_TIMESTAMP_FORMAT = ALL.choice(
             "log-timestamp-format", RedisLogFormatter.TimestampFormat.class, RedisLogFormatter.TimestampFormat.LEGACY);
     static final Setting<String> LOGFILE = ALL.text("logfile", "").immutable();
+    static final Setting<Boolean> SYSLOG_ENABLED =
+            ALL.yesNo("syslog-enabled", false).immutable();
+    static final Setting<String> SYSLOG_IDENT =
+            ALL.text("syslog-ident", "redis").immutable();
+    static final Setting<Syslog.Facility> SYSLOG_FACILITY = ALL.choice(
+                    "syslog-facility", Syslog.Facility.class, Syslog.Facility.LOCAL0)
+            .immutable();
     static final Setting<String> PIDFILE = ALL.text("pidfile", "").immutable();
     static final Setting<Integer> SHUTDOWN_TIMEOUT = ALL.number("shutdown-timeout", 10, 0, Integer.MAX_VALUE);
     static final Setting<ShutdownFlags> SHUTDOWN_ON_SIGTERM =
@@ -59,6 +68,13 @@ public record ProcessConfig(
                 config.get(SHUTDOWN_TIMEOUT),
                 config.get(SHUTDOWN_ON_SIGTERM),
                 config.get(SHUTDOWN_ON_SIGINT));
+    }
+
+    /// Opens the syslog; null unless `syslog-enabled` is on.
+    public static @Nullable Syslog openSyslog(Config config) {
+        return config.get(SYSLOG_ENABLED)
+                ? new Syslog(Syslog.SYSTEM_SOCKET, config.get(SYSLOG_IDENT), config.get(SYSLOG_FACILITY))
+                : null;
     }
 
     /// Resolves a relative path against `dir`, because Redis changes to that directory when it starts.

@@ -2,6 +2,7 @@ package io.redpoll.node.metrics;
 
 import com.google.gson.JsonPrimitive;
 import io.redpoll.platform.process.LogFile;
+import io.redpoll.platform.process.Syslog;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.platform.time.WarningThrottle;
 import io.redpoll.proto.error.ErrorText;
@@ -24,6 +25,7 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.StreamHandler;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Log lines as Redis and Valkey write them, which scripts wait for and parse.
 ///
@@ -85,23 +87,27 @@ public final class RedisLogFormatter extends Formatter {
     ///
     /// @param level the lowest level that is logged
     /// @param logFilePath to which lines are added; empty for standard output
+    /// @param syslog also gets the messages; null for none
     /// @throws IOException if the file cannot be written
-    public static void install(RedisLogFormatter formatter, Level level, String logFilePath) throws IOException {
+    public static void install(RedisLogFormatter formatter, Level level, String logFilePath, @Nullable Syslog syslog)
+            throws IOException {
         OutputStream logStream = logFilePath.isEmpty() ? System.out : new LogFile(Path.of(logFilePath));
         var root = Logger.getLogger("");
         for (var handler : root.getHandlers()) {
             root.removeHandler(handler);
         }
+        var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
         Handler streamHandler = new StreamHandler(logStream, formatter) {
             @Override
             public synchronized void publish(LogRecord entry) {
-                super.publish(entry);
-                flush();
+                if (!isAboutClosedConnection(entry) && throttle.isLoggable(entry)) {
+                    super.publish(entry);
+                    flush();
+                    formatter.sendToSyslog(entry, syslog);
+                }
             }
         };
         streamHandler.setLevel(Level.ALL);
-        var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
-        streamHandler.setFilter(entry -> !isAboutClosedConnection(entry) && throttle.isLoggable(entry));
         root.addHandler(streamHandler);
         setLogLevel(level);
         logUncaughtExceptions();
@@ -154,6 +160,15 @@ public final class RedisLogFormatter extends Formatter {
                 "{\"pid\":%d,\"role\":\"%s\",\"timestamp\":\"%s\",\"level\":\"%s\",\"message\":%s}%n"
                         .formatted(pid, roleName(), formatTimestamp(entry), levelName(level), toJsonString(message));
         };
+    }
+
+    /// Sends only the message, because syslog has its own fields for the rest of a line.
+    ///
+    /// @param syslog null to send nothing
+    public void sendToSyslog(LogRecord entry, @Nullable Syslog syslog) {
+        if (syslog != null) {
+            syslog.send(entry.getLevel(), entry.getInstant(), messageWithCause(entry));
+        }
     }
 
     /// Only a bug gets a stack trace. Ratis attaches one also to ordinary failures.

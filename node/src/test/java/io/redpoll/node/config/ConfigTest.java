@@ -27,7 +27,7 @@ class ConfigTest {
                 "rename-command CONFIG | wrong number of arguments",
                 "loadmodule redisbloom.so | modules and their data types are not supported: remove the line",
                 "cluster-databases 2 | a cluster has only one database",
-                "syslog-enabled yes | logging to syslog is not supported; use logfile",
+                "rdma-port 1 | RDMA is not supported: remove the line",
                 "port | wrong number of arguments",
                 "port 1 2 | wrong number of arguments",
                 "port abc | argument couldn't be parsed into an integer",

@@ -97,6 +97,15 @@ public final class NodeProcess implements AutoCloseable {
         return new NodeProcess(directory, directory.resolve("node.log"), command, directives);
     }
 
+    /// Starts a node with a system property.
+    ///
+    /// @param property `name=value`
+    public static NodeProcess withProperty(String property, Path directory, String... directives) throws IOException {
+        var command = new ArrayList<>(NodeProgram.COMMAND);
+        command.add(1, "-D" + property);
+        return new NodeProcess(directory, directory.resolve("node.log"), command, directives);
+    }
+
     /// The most resident memory so far, without mapped files, which the kernel could take back.
     public long peakMib() throws IOException {
         return statusMib("VmHWM") - statusMib("RssFile");

@@ -2,16 +2,17 @@ package io.redpoll.sentinel.event;
 
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.metrics.RedisLogFormatter;
+import io.redpoll.platform.process.Syslog;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.platform.time.WarningThrottle;
 import java.io.PrintStream;
 import java.time.Clock;
-import java.util.logging.Formatter;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Writes log lines in the format of Redis Sentinel: `PID:X date time # text`. Safe for use by any thread.
 public final class SentinelLog implements EventLogger {
@@ -19,12 +20,19 @@ public final class SentinelLog implements EventLogger {
     private static final Logger REDPOLL_LOGGER = Logger.getLogger("io.redpoll");
 
     private final PrintStream out;
+    private final @Nullable Syslog syslog;
     private final Clock clock;
     private volatile Level lowestLoggedLevel = Level.INFO;
-    private volatile Formatter formatter =
+    private volatile RedisLogFormatter formatter =
             newFormatter(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
 
     public SentinelLog(PrintStream out, Clock clock) {
+        this(out, null, clock);
+    }
+
+    /// @param syslog also gets the messages; null for none
+    public SentinelLog(PrintStream out, @Nullable Syslog syslog, Clock clock) {
+        this.syslog = syslog;
         this.out = out;
         this.clock = clock;
     }
@@ -35,7 +43,7 @@ public final class SentinelLog implements EventLogger {
         formatter = newFormatter(config.logFormat(), config.logTimestampFormat());
     }
 
-    private static Formatter newFormatter(
+    private static RedisLogFormatter newFormatter(
             RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestampFormat) {
         return new RedisLogFormatter(() -> RedisLogFormatter.ROLE_SENTINEL, format, timestampFormat);
     }
@@ -59,6 +67,7 @@ public final class SentinelLog implements EventLogger {
             logRecord.setInstant(clock.instant());
             out.print(formatter.format(logRecord));
             out.flush();
+            formatter.sendToSyslog(logRecord, syslog);
         }
     }
 

@@ -143,8 +143,7 @@ class SentinelFileTest {
                         .map(HostAndPort::port)
                         .toList());
         assertEquals(
-                List.of("databases", "syslog-enabled", "loadmodule"),
-                file.ignoredDirectives().subList(0, 3));
+                List.of("databases", "loadmodule"), file.ignoredDirectives().subList(0, 2));
     }
 
     @Test
