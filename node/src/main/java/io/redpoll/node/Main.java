@@ -115,9 +115,7 @@ public final class Main {
                     "supervised {0} has no effect: systemd has not started this process",
                     processConfig.supervisionMode());
         }
-        for (var name : config.ignoredDirectives()) {
-            LOG.log(Level.WARNING, "The directive {0} has no effect here", name);
-        }
+        config.ignoredDirectives().forEach(Config::warnOfIgnoredDirective);
         ProcessMemoryLimit.ofProcess()
                 .configurationWarning(KeyspaceDirectives.maxmemoryBytes(config))
                 .ifPresent(LOG::warning);

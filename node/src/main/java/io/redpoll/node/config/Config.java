@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Function;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The values of all directives: read at the start, shown and changed by CONFIG while the process runs.
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// A package does not keep this object: it [follows][#subscribe] the record of its own settings and is notified when
 /// that changes. Reads are of an immutable snapshot and need no lock; changes are made one at a time.
 public final class Config {
+    private static final Logger LOG = Logger.getLogger(Config.class.getName());
+
     private static final Settings OWN_SETTINGS = new Settings();
     private static final Setting<Boolean> ENABLE_PROTECTED_CONFIGS =
             OWN_SETTINGS.yesNo("enable-protected-configs", false).immutable();
@@ -172,6 +175,11 @@ public final class Config {
         return List.copyOf(ignoredDirectives);
     }
 
+    /// Logs that a directive was set in vain.
+    public static void warnOfIgnoredDirective(String name) {
+        LOG.warning("The directive " + name + " has no effect here");
+    }
+
     /// Whether the value of a directive is secret.
     ///
     /// @param name in any case
@@ -291,6 +299,10 @@ public final class Config {
             rollBackListeners(notifiedCount);
             throw bug;
         }
+        assignmentBySetting.keySet().stream()
+                .filter(Setting::hasNoEffect)
+                .map(Setting::name)
+                .forEach(Config::warnOfIgnoredDirective);
     }
 
     private long mutableValuesLength(Map<Setting<?>, Object> settingValues) {

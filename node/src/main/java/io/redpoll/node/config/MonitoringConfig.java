@@ -13,6 +13,8 @@ import java.util.List;
 /// @param largeReplyThresholdBytes `commandlog-reply-larger-than`: the same kind of threshold, for the size of the
 ///     reply
 /// @param largeReplyLogEntriesMax `commandlog-large-reply-max-len`
+/// @param loggedArgumentsMax `slowlog-entry-max-argc`: how many arguments an entry of these logs has
+/// @param loggedArgumentBytesMax `slowlog-entry-max-string-len`: longer arguments are truncated in these logs
 /// @param latencyMonitorThresholdMs `latency-monitor-threshold`: events that take at least this long are recorded; 0
 ///     for none
 /// @param tracksCommandLatency `latency-tracking`: whether the time of each command is put into a histogram
@@ -24,6 +26,8 @@ public record MonitoringConfig(
         long largeRequestLogEntriesMax,
         long largeReplyThresholdBytes,
         long largeReplyLogEntriesMax,
+        int loggedArgumentsMax,
+        long loggedArgumentBytesMax,
         long latencyMonitorThresholdMs,
         boolean tracksCommandLatency,
         List<Double> latencyPercentiles) {
@@ -41,6 +45,10 @@ public record MonitoringConfig(
             ALL.longNumber("commandlog-reply-larger-than", 1 << 20, -1, Long.MAX_VALUE);
     static final Setting<Long> COMMANDLOG_LARGE_REPLY_MAX_LEN =
             ALL.longNumber("commandlog-large-reply-max-len", 128, 0, Long.MAX_VALUE);
+    static final Setting<Integer> SLOWLOG_ENTRY_MAX_ARGC =
+            ALL.number("slowlog-entry-max-argc", 32, 2, Integer.MAX_VALUE);
+    static final Setting<Long> SLOWLOG_ENTRY_MAX_STRING_LEN =
+            ALL.longNumber("slowlog-entry-max-string-len", 128, 1, Long.MAX_VALUE);
     static final Setting<Long> LATENCY_MONITOR_THRESHOLD =
             ALL.longNumber("latency-monitor-threshold", 0, 0, Long.MAX_VALUE);
     static final Setting<Boolean> LATENCY_TRACKING = ALL.yesNo("latency-tracking", true);
@@ -60,6 +68,8 @@ public record MonitoringConfig(
                 config.get(COMMANDLOG_LARGE_REQUEST_MAX_LEN),
                 config.get(COMMANDLOG_REPLY_LARGER_THAN),
                 config.get(COMMANDLOG_LARGE_REPLY_MAX_LEN),
+                config.get(SLOWLOG_ENTRY_MAX_ARGC),
+                config.get(SLOWLOG_ENTRY_MAX_STRING_LEN),
                 config.get(LATENCY_MONITOR_THRESHOLD),
                 config.get(LATENCY_TRACKING),
                 config.get(LATENCY_TRACKING_INFO_PERCENTILES));

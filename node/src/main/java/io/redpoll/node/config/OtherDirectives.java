@@ -2,9 +2,9 @@ package io.redpoll.node.config;
 
 import java.util.List;
 
-/// Directives of Redis and Valkey that have no effect here. We accept them so that existing configuration files and
-/// tools work. They are validated as those servers validate them, and shown by CONFIG GET. If a file sets one to a
-/// non-default value, that is logged once.
+/// The one list of the directives of Redis and Valkey that have no effect here. We accept them so that existing
+/// configuration files and tools work. They are validated as those servers validate them, and shown by CONFIG GET. The
+/// log has a warning if CONFIG SET names one, or if one does not have its default at the start.
 ///
 /// If ignoring a directive would be unsafe, any value other than its default is refused instead.
 final class OtherDirectives {
@@ -80,7 +80,8 @@ final class OtherDirectives {
     private static void declareReplicationDirectives() {
         declareIgnoredYesNo("dual-channel-replication-enabled", false);
         declareIgnoredYesNo("repl-disable-tcp-nodelay", false);
-        declareIgnoredChoice("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb");
+        declareIgnoredChoice(
+                "repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb", "flushdb", "flush-before-load");
         declareIgnoredYesNo("repl-diskless-sync", true);
         declareIgnoredNumber("repl-diskless-sync-delay", 5, 0, INT_MAX);
         declareIgnoredNumber("repl-diskless-sync-max-replicas", 0, 0, INT_MAX);
@@ -109,7 +110,16 @@ final class OtherDirectives {
         declareIgnoredByteSize("cluster-slot-migration-handoff-max-lag-bytes", 1 << 20, 0);
         ALL.longNumber("cluster-slot-migration-log-max-len", 1000, 0, Long.MAX_VALUE)
                 .withoutEffect();
-        declareIgnoredByteSize("slot-migration-max-failover-repl-bytes", 0, -1);
+        ALL.add(
+                        "slot-migration-max-failover-repl-bytes",
+                        SettingType.of(
+                                word -> word.equals("-1")
+                                        ? -1
+                                        : SettingType.byteSize(0, Long.MAX_VALUE)
+                                                .parse(List.of(word)),
+                                String::valueOf),
+                        0L)
+                .withoutEffect();
     }
 
     private static void declareProcessDirectives() {
@@ -152,8 +162,9 @@ final class OtherDirectives {
         declareIgnoredByteSize("rdma-rx-size", 1 << 20, 1).immutable();
         declareIgnoredText("server-cpulist", "").withAliases("server_cpulist").immutable();
         declareIgnoredYesNo("set-proc-title", true).immutable();
-        declareIgnoredNumber("socket-mark-id", 0, 0, INT_MAX);
+        declareIgnoredNumber("socket-mark-id", 0, 0, INT_MAX).immutable();
         declareIgnoredNumber("tls-auto-reload-interval", 0, 0, INT_MAX);
+        declareIgnoredText("tls-dh-params-file", ""); // elliptic curves need no parameters
         declareIgnoredYesNo("use-exit-on-panic", false).hidden();
     }
 

@@ -12,7 +12,8 @@ import java.util.List;
 public record ShutdownFlags(boolean forcesSave, boolean skipsSave, boolean skipsReplicaWait, boolean ignoresErrors) {
     static final ShutdownFlags DEFAULT = new ShutdownFlags(false, false, false, false);
 
-    private static final List<String> FLAG_NAMES = List.of("default", "save", "nosave", "now", "force");
+    /// Valkey's `failover` needs no flag, because a master with sentinels always lets a replica take over.
+    private static final List<String> FLAG_NAMES = List.of("default", "save", "nosave", "now", "force", "failover");
 
     static SettingType<ShutdownFlags> settingType() {
         return new SettingType<>() {

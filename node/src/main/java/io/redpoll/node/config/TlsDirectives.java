@@ -50,10 +50,6 @@ public final class TlsDirectives {
 
     static final Setting<Boolean> TLS_CLUSTER = ALL.yesNo("tls-cluster", false).immutable();
 
-    /// Has no effect: ephemeral keys use elliptic curves, which need no Diffie-Hellman parameters.
-    static final Setting<String> TLS_DH_PARAMS_FILE =
-            ALL.text("tls-dh-params-file", "").withoutEffect();
-
     private TlsDirectives() {}
 
     /// The settings as they are now.

@@ -9,20 +9,12 @@ import io.redpoll.node.metrics.LatencyEvents;
 import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.session.Session;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// The logs of slow, large and administrative commands: the slow log, the logs of large requests and replies,
 /// latency events, hot keys and the audit log. Shared by all loops; safe for any thread.
 public final class CommandLogs {
-    // As in Redis (slowlog.h).
-    private static final int LOGGED_ARGUMENTS_MAX = 32;
-    private static final int LOGGED_ARGUMENT_BYTES_MAX = 128;
-
-    private static final byte[] REDACTED_PLACEHOLDER = "(redacted)".getBytes(StandardCharsets.US_ASCII);
-
     /// Commands that were slow.
     public final CommandLog slowLog = new CommandLog();
 
@@ -39,6 +31,7 @@ public final class CommandLogs {
 
     private final Clock clock;
     private volatile Limits logLimits = Limits.NONE;
+    private volatile ArgumentTruncation truncation = ArgumentTruncation.DEFAULT;
     private final AuditLog auditLog;
 
     public CommandLogs(Clock clock, AuditLog auditLog) {
@@ -49,13 +42,15 @@ public final class CommandLogs {
 
     public void configure(MonitoringConfig settings) {
         logLimits = Limits.of(settings);
+        truncation = new ArgumentTruncation(settings.loggedArgumentsMax(), settings.loggedArgumentBytesMax());
         latencyEvents.setThresholdMs(settings.latencyMonitorThresholdMs());
     }
 
     /// Writes an administrative command that has run to the audit log.
     void writeAuditEntry(Call call) {
         if (auditLog.isEnabled()) {
-            auditLog.logCommand(call.session().delegation().originSession(), argumentsForLog(call));
+            auditLog.logCommand(
+                    call.session().delegation().originSession(), ArgumentTruncation.DEFAULT.copyArguments(call));
         }
     }
 
@@ -116,43 +111,9 @@ public final class CommandLogs {
         log.add(
                 clock.nowMs() / 1000,
                 durationOrBytes,
-                argumentsForLog(call),
+                truncation.copyArguments(call),
                 session.connection().remoteAddress(),
                 new String(session.info().name(), StandardCharsets.US_ASCII),
                 entriesMax);
-    }
-
-    /// Copies the arguments for a log entry, shortened as in Redis (slowlog.c, slowlogCreateEntry). If there are more
-    /// than 32 arguments, 31 are kept. An argument is cut after 128 bytes. A note says how much is missing.
-    private static List<byte[]> argumentsForLog(Call call) {
-        int count = call.count();
-        int loggedCount = Math.min(count, LOGGED_ARGUMENTS_MAX);
-        var arguments = new ArrayList<byte[]>(loggedCount);
-        for (int i = 0; i < loggedCount; i++) {
-            if (loggedCount < count && i == loggedCount - 1) {
-                arguments.add(toAsciiBytes("... (" + (count - loggedCount + 1) + " more arguments)"));
-            } else {
-                arguments.add(call.isSecret(i) ? REDACTED_PLACEHOLDER : truncateArgument(call, i));
-            }
-        }
-        return arguments;
-    }
-
-    private static byte[] truncateArgument(Call call, int index) {
-        var argument = call.at(index);
-        if (argument.length() <= LOGGED_ARGUMENT_BYTES_MAX) {
-            return argument.toBytes();
-        }
-        var truncationSuffix = toAsciiBytes("... (" + (argument.length() - LOGGED_ARGUMENT_BYTES_MAX) + " more bytes)");
-        var bytes = new byte[LOGGED_ARGUMENT_BYTES_MAX + truncationSuffix.length];
-        for (int i = 0; i < LOGGED_ARGUMENT_BYTES_MAX; i++) {
-            bytes[i] = argument.at(i);
-        }
-        System.arraycopy(truncationSuffix, 0, bytes, LOGGED_ARGUMENT_BYTES_MAX, truncationSuffix.length);
-        return bytes;
-    }
-
-    private static byte[] toAsciiBytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 }

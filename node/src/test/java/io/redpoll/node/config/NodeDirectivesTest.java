@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -70,6 +71,19 @@ class NodeDirectivesTest {
             var config = NodeDirectives.read(List.of("--" + name, value));
             assertTrue(config.findSetting(name) != null, name);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "repl-diskless-load flushdb",
+                "repl-diskless-load flush-before-load",
+                "shutdown-on-sigterm failover",
+                "cluster-slot-stats-enabled cpu net",
+                "slot-migration-max-failover-repl-bytes -1"
+            })
+    void valuesOfTheNewestServersAreAccepted(String line) {
+        assertDoesNotThrow(() -> ConfigTest.read(line));
     }
 
     @Test
@@ -466,7 +480,8 @@ class NodeDirectivesTest {
         var defaults = NodeDirectives.defaults();
         assertEquals(new PubSubConfig(EventClasses.NONE, 1_000_000), PubSubConfig.of(defaults));
         assertEquals(
-                new MonitoringConfig(10_000, 128, 1 << 20, 128, 1 << 20, 128, 0, true, List.of(50.0, 99.0, 99.9)),
+                new MonitoringConfig(
+                        10_000, 128, 1 << 20, 128, 1 << 20, 128, 32, 128, 0, true, List.of(50.0, 99.0, 99.9)),
                 MonitoringConfig.of(defaults));
         assertEquals(new SecurityConfig(List.of(), ProtectedCommandAccess.NO), SecurityConfig.of(defaults));
     }
@@ -493,7 +508,9 @@ class NodeDirectivesTest {
         assertFalse(events.publishes(EventClass.KEY_MISS));
         assertFalse(events.has(EventClass.KEYEVENT));
         assertEquals(1, PubSubConfig.of(config).trackedKeysMax());
-        assertEquals(new MonitoringConfig(2, 3, 4, 5, 6, 7, 8, false, List.of(1.0, 2.5)), MonitoringConfig.of(config));
+        assertEquals(
+                new MonitoringConfig(2, 3, 4, 5, 6, 7, 32, 128, 8, false, List.of(1.0, 2.5)),
+                MonitoringConfig.of(config));
         assertEquals(new SecurityConfig(List.of("x", "y"), ProtectedCommandAccess.LOCAL), SecurityConfig.of(config));
         assertEquals("1 2.5", ConfigTest.value(config, "latency-tracking-info-percentiles"));
     }
