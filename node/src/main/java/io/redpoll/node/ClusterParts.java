@@ -6,7 +6,6 @@ import io.redpoll.node.bus.BusService;
 import io.redpoll.node.cluster.ClusterMeetService;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.FailoverReadiness;
-import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.cluster.ReturningSlotGuard;
 import io.redpoll.node.cluster.SentinelHosting;
 import io.redpoll.node.cluster.ServingState;
@@ -18,7 +17,6 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.ClusterDownConfig;
 import io.redpoll.node.config.Config;
-import io.redpoll.node.config.ExternalAccessConfig;
 import io.redpoll.node.config.RebalanceConfig;
 import io.redpoll.node.dispatch.KeyWaits;
 import io.redpoll.node.metrics.Counters;
@@ -83,7 +81,7 @@ final class ClusterParts implements AutoCloseable {
         var shardMember = replicationParts.shardMember;
         controlLink = new ControlLink(
                 servingState,
-                replicationParts.ownNodeEntry,
+                replicationParts.ownNodeEntry.get(),
                 ClusterConfig.of(config).sentinelAddresses(),
                 peerChannels,
                 stateDirectory,
@@ -138,21 +136,6 @@ final class ClusterParts implements AutoCloseable {
         slotImports = new SlotImports(servingState, peerChannels, clock);
         controlLink.addMapListener(slotImports::onMapChanged);
         pubSubBus = new Bus(servingState::slotMap, peerChannels);
-        config.subscribe(
-                ExternalAccessConfig::of,
-                next -> controlLink.updateAnnouncement(self -> NodeAnnouncement.withClientAddress(self, next)));
-        config.subscribe(
-                ClusterConfig::announcedNodeTimeoutMs,
-                next -> controlLink.updateAnnouncement(
-                        self -> self.toBuilder().setNodeTimeoutMs(next).build()));
-        config.subscribe(
-                ClusterConfig::availabilityZone,
-                next -> controlLink.updateAnnouncement(
-                        self -> self.toBuilder().setAvailabilityZone(next).build()));
-        config.subscribe(
-                now -> ClusterConfig.of(now).announceHostname(),
-                next -> controlLink.updateAnnouncement(
-                        self -> self.toBuilder().setHostname(next).build()));
         servingState.setClusterDownConfig(config.subscribe(ClusterDownConfig::of, next -> {
             servingState.setClusterDownConfig(next);
             keyWaits.redirectWaitsOnMovedSlots();

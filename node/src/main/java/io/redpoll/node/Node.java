@@ -243,6 +243,12 @@ public final class Node implements AutoCloseable {
                     serverConfig.tcpBacklog());
         }
         config.subscribe(ServerConfig::of, this::rebindServer);
+        try {
+            replicationParts.ownNodeEntry.followDirectives(
+                    clusterParts == null ? (_, _) -> {} : clusterParts.controlLink()::updateAnnouncement);
+        } catch (ConfigException e) {
+            throw new IOException(e.reason(), e);
+        }
         if (monitoringParts.openHttpPortIfConfigured()) {
             periodicParts.nonBlockingTasks.add(eventLoopWatchdog::submitProbes);
         }

@@ -1,7 +1,7 @@
 package io.redpoll.node;
 
 import io.redpoll.node.bus.BusService;
-import io.redpoll.node.cluster.NodeAnnouncement;
+import io.redpoll.node.cluster.OwnNodeEntry;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ReplicationConfig;
@@ -16,13 +16,12 @@ import io.redpoll.node.replication.stream.DataReplacement;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.ReplicaAppliers;
 import io.redpoll.platform.time.MonotonicClock;
-import io.redpoll.proto.rpc.NodeEntry;
 import java.io.IOException;
 
 /// The parts that send data to other nodes and receive it from them: replication within the shard, and MIGRATE.
 final class ReplicationParts {
     /// This node, as it announces itself to other nodes.
-    final NodeEntry ownNodeEntry;
+    final OwnNodeEntry ownNodeEntry;
 
     final ShardMember shardMember;
     final WriteBarrier writeBarrier;
@@ -111,10 +110,10 @@ final class ReplicationParts {
                 clients.pubSubChannels, message, pubSubRelayToReplicas::forwardToReplicas));
     }
 
-    private static NodeEntry createOwnNodeEntry(Config config, String nodeId, StateDirectory stateDirectory)
+    private static OwnNodeEntry createOwnNodeEntry(Config config, String nodeId, StateDirectory stateDirectory)
             throws IOException {
         try {
-            return NodeAnnouncement.createNodeEntry(config, nodeId, stateDirectory.path());
+            return new OwnNodeEntry(config, nodeId, stateDirectory.path());
         } catch (IOException e) {
             stateDirectory.close();
             throw e;

@@ -138,7 +138,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         gate = new StrictGate(journal, quorum, new JournalGate(journal, () -> false), agreement, state, gateClock);
         lease = new Lease(machine);
 
-        role = new ShardRole(this, new MasterState(), identity, self, journal, state, agreement, lease, random);
+        role = new ShardRole(this, new MasterState(), identity, () -> self, journal, state, agreement, lease, random);
         assignment = new ShardAssignment(role, this);
 
         quorum.setVoterRule(nodeId -> assignment.isVoter(state.slotMap(), nodeId) && agreement.countsAcksFrom(nodeId));

@@ -26,20 +26,21 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// The CLUSTER commands that read. Those that change the cluster are in [TopologyCommands].
 public final class ClusterCommands implements Family {
     private static final int DEFAULT_DATABASE = 0;
 
     private final ServingState servingState;
-    private final NodeEntry ownNode;
+    private final Supplier<NodeEntry> ownNode;
     private final Keyspace keyspace;
     private final LongSupplier replicationOffset;
 
     /// @param ownNode this node, as it announces itself
     /// @param replicationOffset this node's replication offset
     public ClusterCommands(
-            ServingState servingState, NodeEntry ownNode, Keyspace keyspace, LongSupplier replicationOffset) {
+            ServingState servingState, Supplier<NodeEntry> ownNode, Keyspace keyspace, LongSupplier replicationOffset) {
         this.servingState = servingState;
         this.ownNode = ownNode;
         this.keyspace = keyspace;
@@ -91,7 +92,7 @@ public final class ClusterCommands implements Family {
                 call,
                 text -> ClusterText.writeNodeLines(
                         requireSlotMap(),
-                        ownNode,
+                        ownNode.get(),
                         call.session(),
                         piece -> text.rawBytes(piece.getBytes(StandardCharsets.UTF_8))));
     }
@@ -300,7 +301,7 @@ public final class ClusterCommands implements Family {
     private void writeShardNode(Call call, NodeEntry entry, boolean isMaster) {
         var reply = call.reply();
         var node = SlotMap.entryShownTo(call.session(), entry);
-        boolean isSelf = node.getId().equals(ownNode.getId());
+        boolean isSelf = node.getId().equals(ownNode.get().getId());
         reply.map(7
                 + (node.getTlsPort() == 0 ? 0 : 1)
                 + (node.getHostname().isEmpty() ? 0 : 1)

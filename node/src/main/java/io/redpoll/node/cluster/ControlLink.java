@@ -36,7 +36,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -177,11 +176,17 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// Tells the sentinels what has changed about this node.
-    public synchronized void updateAnnouncement(UnaryOperator<NodeEntry> change) {
-        ownNode = change.apply(ownNode);
+    public synchronized void updateAnnouncement(NodeEntry former, NodeEntry next) {
+        // An empty host has been replaced by the one that other processes see.
+        ownNode = next.getHost().equals(former.getHost())
+                ? next.toBuilder().setHost(ownNode.getHost()).build()
+                : next;
         if (!isAnnouncementQueued.getAndSet(true)) {
             mapChangeExecutor.execute(() -> {
                 isAnnouncementQueued.set(false);
+                if (ownNode.getHost().isEmpty()) {
+                    discoverOwnHost(servingState.slotMap().clusterMap());
+                }
                 sentinelStreams.announceOwnNode();
             });
         }

@@ -31,6 +31,16 @@ public final class NodeAnnouncement {
     ///     without `cluster-sentinels`
     /// @throws IOException if no name in `cluster-sentinels` can be resolved, and there is no saved map
     public static NodeEntry createNodeEntry(Config config, String nodeId, Path stateDirectory) throws IOException {
+        var entry = configuredEntry(config, nodeId);
+        if (!entry.getHost().isEmpty()) {
+            return entry;
+        }
+        var host = defaultHost(ServerConfig.of(config), ClusterConfig.of(config), stateDirectory);
+        return entry.toBuilder().setHost(host).build();
+    }
+
+    /// Like [#createNodeEntry], but the host is empty unless a directive sets it. Looks up no names.
+    static NodeEntry configuredEntry(Config config, String nodeId) {
         var serverConfig = ServerConfig.of(config);
         var clusterConfig = ClusterConfig.of(config);
         var replicationConfig = ReplicationConfig.of(config);
@@ -41,7 +51,7 @@ public final class NodeAnnouncement {
         String host = isClusterEnabled ? clusterConfig.announceHost() : replicationConfig.announceHost();
         var entry = NodeEntry.newBuilder()
                 .setId(nodeId)
-                .setHost(host.isEmpty() ? defaultHost(serverConfig, clusterConfig, stateDirectory) : host)
+                .setHost(host)
                 .setPort(
                         port != 0
                                 ? port
@@ -65,7 +75,7 @@ public final class NodeAnnouncement {
 
     /// Adds the address for clients, if it differs from the address for other nodes. It comes from
     /// `cluster-announce-client-…`, and defaults to the ports that the node listens on.
-    public static NodeEntry withClientAddress(NodeEntry node, ExternalAccessConfig externalAccess) {
+    private static NodeEntry withClientAddress(NodeEntry node, ExternalAccessConfig externalAccess) {
         var entry = node.toBuilder().clearClientAddress();
         boolean hasAnnouncedClientAddress = !externalAccess.announceHost().isEmpty()
                 || externalAccess.announcePort() != 0

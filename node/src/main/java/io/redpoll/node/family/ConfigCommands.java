@@ -21,6 +21,7 @@ import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// Shows, changes and saves the settings while the process runs.
@@ -29,6 +30,10 @@ public final class ConfigCommands implements Family {
     private static final int STEPS_PER_PATTERN = 100;
 
     private static final int STEPS_PER_PATTERN_BYTE = 25;
+
+    /// A change of these may wait for the disk, or for the lookup of a sentinel's name.
+    private static final Set<String> WAITING_DIRECTIVES =
+            Set.of("appendonly", "bind", "cluster-announce-ip", "replica-announce-ip");
 
     private final Config nodeConfig;
     private final Runnable resetStatistics;
@@ -95,8 +100,9 @@ public final class ConfigCommands implements Family {
             }
             assignments.add(new Assignment(name, value));
         }
-        if (assignments.stream().anyMatch(assignment -> Ascii.equalsIgnoreCase(assignment.name(), "appendonly"))) {
-            call.expectWork(Long.MAX_VALUE); // it waits for the disk
+        if (assignments.stream()
+                .anyMatch(assignment -> WAITING_DIRECTIVES.contains(Ascii.toLowerCase(assignment.name())))) {
+            call.expectWork(Long.MAX_VALUE);
         }
         try {
             nodeConfig.applyConfigSet(assignments);

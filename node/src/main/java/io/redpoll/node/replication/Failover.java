@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,7 @@ final class Failover {
 
     private final ShardRole shardRole;
     private final NodeIdentity identity;
-    private final Master ownAddress;
+    private final Supplier<Master> ownAddress;
     private final LocalData localDataset;
     private final ConnectedReplicas replicas;
     private final MasterLinks masterLinks;
@@ -81,7 +82,7 @@ final class Failover {
     Failover(
             ShardRole shardRole,
             NodeIdentity identity,
-            Master ownAddress,
+            Supplier<Master> ownAddress,
             LocalData localDataset,
             ConnectedReplicas replicas,
             MasterLinks masterLinks,
@@ -287,10 +288,10 @@ final class Failover {
     /// it answers.
     private void becomeMasterAgain(GrpcReplica replica, String shardId, long epoch) throws IOException {
         beginNewerEpoch(epoch);
-        var host = ownAddress.host().isEmpty()
+        var host = ownAddress.get().host().isEmpty()
                 ? NodeAnnouncement.localAddressTowards(new HostAndPort(replica.host(), replica.port()))
-                : ownAddress.host();
-        var selfAsMaster = Master.atAddress(host, ownAddress.port()).forbiddingDataReplacement();
+                : ownAddress.get().host();
+        var selfAsMaster = Master.atAddress(host, ownAddress.get().port()).forbiddingDataReplacement();
         var retryContext = renewRedirectRetryContext();
         Thread.ofVirtual().name("follow again").start(retryContext.wrap(() -> {
             while (!retryContext.isCancelled()

@@ -36,7 +36,7 @@ final class MasterLinks implements AutoCloseable {
     private final LocalData localDataset;
     private final ReplicaAppliers replicaAppliers;
     private final NodeIdentity identity;
-    private final Master ownAddress;
+    private final Supplier<Master> ownAddress;
     private final PeerChannels peerChannels;
     private final Supplier<ReplicationConfig> config;
     private final RedisMasters redisMasters;
@@ -54,7 +54,7 @@ final class MasterLinks implements AutoCloseable {
             LocalData localDataset,
             ReplicaAppliers replicaAppliers,
             NodeIdentity identity,
-            Master ownAddress,
+            Supplier<Master> ownAddress,
             PeerChannels peerChannels,
             Supplier<ReplicationConfig> config,
             RedisMasters redisMasters,
@@ -103,8 +103,8 @@ final class MasterLinks implements AutoCloseable {
     private GrpcLink createGrpcLink(Master master) {
         long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().replicationTimeoutSeconds());
         var settings = new FeedReceiver.Settings(
-                ownAddress.host(),
-                ownAddress.port(),
+                ownAddress.get().host(),
+                ownAddress.get().port(),
                 config.get().replicaPriority() == 0,
                 Math.clamp(timeoutMs, IDLE_TIMEOUT_MS_MIN, IDLE_TIMEOUT_MS_MAX),
                 timeoutMs);

@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a replica may replicate from this node, and creates its [GrpcReplica].
@@ -35,7 +36,7 @@ final class ReplicaAdmission {
     private final RoleChanges roleChanges;
     private final CurrentRole currentRole;
     private final NodeIdentity identity;
-    private final Master ownAddress;
+    private final Supplier<Master> ownAddress;
     private final LocalData localDataset;
     private final SnapshotStarter snapshotStarter;
     private final ConnectedReplicas replicas;
@@ -48,7 +49,7 @@ final class ReplicaAdmission {
             RoleChanges roleChanges,
             CurrentRole currentRole,
             NodeIdentity identity,
-            Master ownAddress,
+            Supplier<Master> ownAddress,
             LocalData localDataset,
             SnapshotStarter snapshotStarter,
             ConnectedReplicas replicas,
@@ -165,7 +166,7 @@ final class ReplicaAdmission {
             if (upstream == null || isAtReplicaLimit()) {
                 return null;
             }
-            var term = new Feed.Term(ownAddress, identity.shardId(), identity.replacedShardId(), upstream);
+            var term = new Feed.Term(ownAddress.get(), identity.shardId(), identity.replacedShardId(), upstream);
             var replica = new GrpcReplica(
                     localDataset,
                     snapshotStarter,

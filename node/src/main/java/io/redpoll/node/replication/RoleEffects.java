@@ -16,6 +16,7 @@ import io.redpoll.node.shard.ShardAssignment;
 import io.redpoll.node.shard.ShardRole;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Carries out the effects of a change of this node's role on clients, on its replicas, and on the link to its
@@ -29,7 +30,7 @@ final class RoleEffects implements ShardRole.Effects {
 
     private final MasterState masterState;
     private final NodeIdentity identity;
-    private final Master ownAddress;
+    private final Supplier<Master> ownAddress;
     private final LocalData localDataset;
     private final EpochPersistence epochPersistence;
     private final WriteBarrier writeBarrier;
@@ -55,7 +56,7 @@ final class RoleEffects implements ShardRole.Effects {
     RoleEffects(
             MasterState masterState,
             NodeIdentity identity,
-            Master ownAddress,
+            Supplier<Master> ownAddress,
             LocalData localDataset,
             EpochPersistence epochPersistence,
             WriteBarrier writeBarrier,
@@ -229,7 +230,7 @@ final class RoleEffects implements ShardRole.Effects {
             return; // a pause may still be in progress
         }
         boolean isMasterUnknown = localDataset.servingState().isClusterEnabled()
-                ? ShardAssignment.isMasterUnknown(localDataset.servingState().slotMap(), identity, ownAddress)
+                ? ShardAssignment.isMasterUnknown(localDataset.servingState().slotMap(), identity, ownAddress.get())
                 : masterLinks.currentLink() == null;
         if (isMasterUnknown) {
             failoverPause.onMasterUnknown();

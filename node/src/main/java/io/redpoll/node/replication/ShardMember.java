@@ -89,7 +89,7 @@ public final class ShardMember implements AutoCloseable {
     /// @param hasSentinels whether any sentinel monitors this node, or the cluster map lists it
     public ShardMember(
             NodeIdentity identity,
-            NodeEntry ownNodeEntry,
+            Supplier<NodeEntry> ownNodeEntry,
             PeerChannels peerChannels,
             TlsContext tls,
             LocalData localDataset,
@@ -113,8 +113,10 @@ public final class ShardMember implements AutoCloseable {
         this.config = config;
         this.sentinels = sentinels;
         var state = localDataset.servingState();
-        var selfAsMaster =
-                Master.withIdAndAddress(identity.nodeId(), ownNodeEntry.getHost(), ownNodeEntry.getPeerPort());
+        Supplier<Master> selfAsMaster = () -> {
+            var entry = ownNodeEntry.get();
+            return Master.withIdAndAddress(identity.nodeId(), entry.getHost(), entry.getPeerPort());
+        };
         standaloneRole = new StandaloneRole(identity, localDataset, config, directory, disk);
         BooleanSupplier isMonitored = () -> standaloneRole.hasSentinels() || hasSentinels.getAsBoolean();
 
@@ -138,7 +140,7 @@ public final class ShardMember implements AutoCloseable {
                 appliers,
                 dataReplacement,
                 identity,
-                ownNodeEntry.getPort(),
+                () -> ownNodeEntry.get().getPort(),
                 config,
                 tls,
                 disk,

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 /// Describes this node to sentinels and tools. Safe for any thread, and takes no lock of the role.
 final class StatusReporter {
     private final NodeIdentity identity;
-    private final NodeEntry ownAddress;
+    private final Supplier<NodeEntry> ownAddress;
     private final LocalData localDataset;
     private final Supplier<ReplicationConfig> config;
     private final MasterState masterState;
@@ -27,7 +27,7 @@ final class StatusReporter {
 
     StatusReporter(
             NodeIdentity identity,
-            NodeEntry ownAddress,
+            Supplier<NodeEntry> ownAddress,
             LocalData localDataset,
             Supplier<ReplicationConfig> config,
             MasterState masterState,
@@ -86,9 +86,9 @@ final class StatusReporter {
                 .setPosition(localDataset.journalPosition())
                 .setDurableOffset(localDataset.journal().file().durable())
                 .setMasterId(link == null ? ownIdIfLastMaster() : link.master().id())
-                .setHost(ownAddress.getHost())
-                .setPort(ownAddress.getPort())
-                .setPeerPort(ownAddress.getPeerPort())
+                .setHost(ownAddress.get().getHost())
+                .setPort(ownAddress.get().getPort())
+                .setPeerPort(ownAddress.get().getPeerPort())
                 .setCaughtUp(roleEffects.hasCompleteCopy())
                 .setNewerReplica(lostWritesCheck.replicaIdWithNewerWrites())
                 .setInFullSync(roleEffects.isInFullSync())

@@ -19,7 +19,6 @@ public final class ShardAssignment {
     private final ShardRole shardRole;
     private final ShardRole.Effects roleEffects;
     private final NodeIdentity identity;
-    private final Master selfAsMaster;
 
     /// Whether this node is configured for a cluster, but is missing from the cluster map.
     private boolean isMissingFromClusterMap;
@@ -28,7 +27,6 @@ public final class ShardAssignment {
         this.shardRole = shardRole;
         this.roleEffects = roleEffects;
         this.identity = shardRole.identity();
-        this.selfAsMaster = shardRole.selfAsMaster();
     }
 
     /// Switches this node to the shard and the master that the map names, if they have changed.
@@ -146,7 +144,7 @@ public final class ShardAssignment {
         }
         isMissingFromClusterMap = true;
         var nodeAtOwnAddress = map.nodes().stream()
-                .filter(other -> hasAddress(other, selfAsMaster))
+                .filter(other -> hasAddress(other, shardRole.selfAsMaster()))
                 .findFirst();
         if (nodeAtOwnAddress.isPresent()) {
             LOG.log(

@@ -16,6 +16,7 @@ import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import java.io.IOException;
 import java.util.HexFormat;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
@@ -108,7 +109,7 @@ public final class ShardRole {
     private final Effects roleEffects;
     private final MasterState masterState;
     private final NodeIdentity identity;
-    private final Master selfAsMaster;
+    private final Supplier<Master> selfAsMaster;
     private final Journal journal;
     private final ServingState servingState;
     private final StrictAgreement strictAgreement;
@@ -126,7 +127,7 @@ public final class ShardRole {
             Effects roleEffects,
             MasterState masterState,
             NodeIdentity identity,
-            Master selfAsMaster,
+            Supplier<Master> selfAsMaster,
             Journal journal,
             ServingState servingState,
             StrictAgreement strictAgreement,
@@ -151,7 +152,7 @@ public final class ShardRole {
 
     /// The id and address under which other nodes would follow this node.
     Master selfAsMaster() {
-        return selfAsMaster;
+        return selfAsMaster.get();
     }
 
     public boolean isMaster() {
@@ -439,7 +440,7 @@ public final class ShardRole {
         if (newMaster.id().equals(identity.nodeId())) {
             return "that is this node";
         }
-        if (selfAsMaster.hasSameAddress(newMaster)) {
+        if (selfAsMaster.get().hasSameAddress(newMaster)) {
             return "that node no longer exists, and this one has its address; the shard needs another master";
         }
         if (belongsToOtherShard(shardId) && roleEffects.keyCount() > 0) {

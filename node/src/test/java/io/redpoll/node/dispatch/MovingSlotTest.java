@@ -107,7 +107,7 @@ class MovingSlotTest {
                 new StreamGroupCommands(),
                 new StreamReadCommands(),
                 new TransactionCommands(),
-                new ClusterCommands(state, NodeEntry.getDefaultInstance(), keyspace, () -> 0),
+                new ClusterCommands(state, NodeEntry::getDefaultInstance, keyspace, () -> 0),
                 new ServerCommands(new Info(List.of()), keyspace, Clock.SYSTEM, new NoShutdown()),
                 new EvalCommands(scripts, new ScriptCache(new LongAdder()), () -> 64L << 20)));
         open.add(made);

@@ -4,7 +4,7 @@ import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ClusterCommands;
-import io.redpoll.node.cluster.NodeAnnouncement;
+import io.redpoll.node.cluster.OwnNodeEntry;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.CommandTable;
@@ -180,7 +180,7 @@ public final class TestNode implements AutoCloseable {
             var replacement = new DataReplacement(data, dispatch.appliers(), dispatch.observers(), snapshots, rewriter);
             member = new ShardMember(
                     identity,
-                    NodeEntry.newBuilder()
+                    () -> NodeEntry.newBuilder()
                             .setHost("127.0.0.1")
                             .setPort(port)
                             .setPeerPort(port)
@@ -220,10 +220,7 @@ public final class TestNode implements AutoCloseable {
                     new TransactionCommands(),
                     new PersistenceCommands(rewriter, saver, Thread::startVirtualThread),
                     new ClusterCommands(
-                            state,
-                            NodeAnnouncement.createNodeEntry(config, identity.nodeId(), directory),
-                            keyspace,
-                            journal::end),
+                            state, new OwnNodeEntry(config, identity.nodeId(), directory), keyspace, journal::end),
                     new CommandCommands(dispatch::table),
                     new MigrateCommands(
                             new KeyMigrator(

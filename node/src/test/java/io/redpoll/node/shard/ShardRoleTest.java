@@ -50,7 +50,7 @@ class ShardRoleTest {
                 new EmptyNode(),
                 new MasterState(),
                 identity,
-                Master.atAddress("localhost", 1),
+                () -> Master.atAddress("localhost", 1),
                 journal,
                 state,
                 new StrictAgreement(new Quorum(), journal, () -> true, nowNs::get),

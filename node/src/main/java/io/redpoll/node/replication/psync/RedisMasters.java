@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -44,7 +45,7 @@ public final class RedisMasters implements AutoCloseable {
     private final ReplicaAppliers replicaAppliers;
     private final DataReplacement dataReplacement;
     private final NodeIdentity identity;
-    private final int clientPort;
+    private final IntSupplier clientPort;
     private final Supplier<ReplicationConfig> config;
     private final TlsContext tls;
     private final Disk disk;
@@ -69,7 +70,7 @@ public final class RedisMasters implements AutoCloseable {
             ReplicaAppliers replicaAppliers,
             DataReplacement dataReplacement,
             NodeIdentity identity,
-            int clientPort,
+            IntSupplier clientPort,
             Supplier<ReplicationConfig> config,
             TlsContext tls,
             Disk disk,
@@ -211,7 +212,7 @@ public final class RedisMasters implements AutoCloseable {
 
     /// The port on which this node serves clients.
     int clientPort() {
-        return clientPort;
+        return clientPort.getAsInt();
     }
 
     /// Called after the last link has ended.
