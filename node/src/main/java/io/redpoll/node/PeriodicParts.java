@@ -38,6 +38,7 @@ final class PeriodicParts implements AutoCloseable {
         blockingTasks.add(persistence.rdbSaver()::startBackgroundSaveIfDue);
         blockingTasks.add(persistence.diskSpaceMonitor()::measureIfDue);
         blockingTasks.add(shardMember::tick);
+        blockingTasks.add(new OomScore(core.config(), shardMember::isReportedAsMaster)::followRole);
         blockingTasks.add(new FullDiskFailover(shardMember, controlLink, peers.watchingSentinels)::tick);
         blockingTasks.add(replication.keyMigrator::closeIdleConnections);
         if (cluster != null) {

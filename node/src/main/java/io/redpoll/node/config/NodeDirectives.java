@@ -53,6 +53,7 @@ public final class NodeDirectives {
     static Settings[] settingGroups() {
         return new Settings[] {
             ProcessConfig.ALL,
+            OomScoreConfig.ALL,
             ServerConfig.ALL,
             TlsDirectives.ALL,
             KeyspaceDirectives.ALL,

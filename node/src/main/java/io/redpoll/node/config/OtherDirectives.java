@@ -150,9 +150,6 @@ final class OtherDirectives {
         declareIgnoredNumber("max-new-connections-per-cycle", 10, 1, 1000);
         declareIgnoredNumber("max-new-tls-connections-per-cycle", 1, 1, 1000);
         declareIgnoredYesNo("mptcp", false).immutable();
-        declareIgnoredChoice("oom-score-adj", "no", "no", "yes", "relative", "absolute");
-        ALL.add("oom-score-adj-values", oomScoreValuesType(), List.of("0", "200", "800"))
-                .withoutEffect();
         declareIgnoredText("proc-title-template", "{title} {listen-addr} {server-mode}");
         declareIgnoredText("rdma-bind", "").immutable();
         declareIgnoredNumber("rdma-completion-vector", -1, -1, INT_MAX).immutable();
@@ -186,45 +183,5 @@ final class OtherDirectives {
 
     private static Setting<String> declareIgnoredChoice(String name, String defaultValue, String... choices) {
         return ALL.choice(name, defaultValue, choices).withoutEffect();
-    }
-
-    private static SettingType<List<String>> oomScoreValuesType() {
-        return new WordList() {
-            @Override
-            public List<String> parse(List<String> words) throws ConfigException {
-                if (words.size() != 3) {
-                    throw new ConfigException("wrong number of arguments");
-                }
-                for (var word : words) {
-                    if (!isIntegerInRange(word, -2000, 2000)) {
-                        throw new ConfigException(
-                                "Invalid oom-score-adj-values, elements must be between -2000 and 2000.");
-                    }
-                }
-                return List.copyOf(words);
-            }
-        };
-    }
-
-    private static boolean isIntegerInRange(String word, int min, int max) {
-        try {
-            int value = Integer.parseInt(word);
-            return value >= min && value <= max;
-        } catch (NumberFormatException e) {
-            return false;
-        }
-    }
-
-    /// A list of words that are validated and then stored unchanged.
-    private abstract static class WordList implements SettingType<List<String>> {
-        @Override
-        public String format(List<String> value) {
-            return String.join(" ", value);
-        }
-
-        @Override
-        public boolean takesMultipleWords() {
-            return true;
-        }
     }
 }

@@ -12,8 +12,7 @@ import java.util.List;
 public record ShutdownFlags(boolean forcesSave, boolean skipsSave, boolean skipsReplicaWait, boolean ignoresErrors) {
     static final ShutdownFlags DEFAULT = new ShutdownFlags(false, false, false, false);
 
-    /// Valkey's `failover` needs no flag, because a master with sentinels always lets a replica take over.
-    private static final List<String> FLAG_NAMES = List.of("default", "save", "nosave", "now", "force", "failover");
+    private static final List<String> FLAG_NAMES = List.of("default", "save", "nosave", "now", "force");
 
     static SettingType<ShutdownFlags> settingType() {
         return new SettingType<>() {
@@ -35,7 +34,11 @@ public record ShutdownFlags(boolean forcesSave, boolean skipsSave, boolean skips
     }
 
     private static ShutdownFlags parseFlags(List<String> words) throws ConfigException {
-        var flagNames = words.stream().map(word -> Ascii.toLowerCase(word)).toList();
+        // Valkey's `failover` needs no flag, because a master with sentinels always lets a replica take over.
+        var flagNames = words.stream()
+                .map(word -> Ascii.toLowerCase(word))
+                .filter(word -> !word.equals("failover"))
+                .toList();
         if (!FLAG_NAMES.containsAll(flagNames)) {
             throw SettingType.invalidChoiceError(FLAG_NAMES);
         }
