@@ -41,6 +41,7 @@ public final class RdbCommand {
         } catch (IOException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }
+        contents.warnings().forEach(terminal::printWarning);
         if (isJson) {
             Json.print(
                     terminal,

@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -81,6 +82,11 @@ public final class ImportCommand implements Callable<Integer> {
             names = "--replace",
             description = "Accept a target that has keys, and replace those that the source has, too.")
     private boolean replacesExistingKeys;
+
+    @Option(
+            names = "--skip-module-keys",
+            description = "Leave out keys that only a module can read, instead of refusing the source.")
+    private boolean skipsModuleKeys;
 
     @Option(names = "--compare", description = "Compare all keys with the source at the end.")
     private boolean comparesAfterImport;
@@ -326,13 +332,32 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
+    /// Checks the data of all masters before it changes the target.
     private List<Path> copySnapshots(List<SourceImport> imports) {
+        var files = receiveSnapshots(imports);
+        try (var tasks = new Tasks<Boolean>()) {
+            for (int i = 0; i < imports.size(); i++) {
+                var source = imports.get(i);
+                var file = files.get(i);
+                tasks.submit(() -> {
+                    source.sendSnapshot(file, followsWrites);
+                    return true;
+                });
+            }
+            tasks.awaitAll(() -> showProgress("copied " + Terminal.formatNumber(copiedKeyCount.get()) + " keys"));
+        }
+        return files;
+    }
+
+    private List<Path> receiveSnapshots(List<SourceImport> imports) {
+        var warnings = new ConcurrentSkipListSet<String>();
         try (var tasks = new Tasks<Path>()) {
             for (var source : imports) {
-                tasks.submit(() -> source.copySnapshot(followsWrites));
+                tasks.submit(() -> source.receiveSnapshot(followsWrites, skipsModuleKeys, warnings::add));
             }
-            return tasks.awaitAll(
-                    () -> showProgress("copied " + Terminal.formatNumber(copiedKeyCount.get()) + " keys"));
+            var files = tasks.awaitAll(() -> showProgress("receiving the data"));
+            warnings.forEach(terminal::printWarning);
+            return files;
         }
     }
 

@@ -29,9 +29,9 @@ final class SkippedData {
                 .increment();
     }
 
-    /// Counts a value or the settings of a module type.
+    /// Counts a key of a module type.
     void countSkippedModuleData(String moduleTypeName) {
-        countSkipped("keys or settings of the module type " + moduleTypeName);
+        countSkipped("keys of the module type " + moduleTypeName);
         if (BLOOM_MODULE_TYPES.contains(moduleTypeName)) {
             hasSkippedBloomFilters = true;
         }

@@ -198,7 +198,7 @@ final class SnapshotComparison {
                     }
 
                     @Override
-                    public boolean maySkipModuleData(String type) {
+                    public boolean maySkipModuleKey(String type) {
                         return true; // the import has already reported this data as not copied
                     }
                 });

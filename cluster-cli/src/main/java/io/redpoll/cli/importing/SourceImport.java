@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Copies the data of one master of the source to the target: an RDB file, then the commands after it.
@@ -44,15 +45,23 @@ final class SourceImport implements AutoCloseable {
         this.sentKeyCount = sentKeyCount;
     }
 
-    /// Copies the present data.
+    /// Receives the present data and checks that it can be read. Does not change the target.
     ///
+    /// @param skipsModuleKeys whether keys that only a module can read are left out, instead of refused
+    /// @param onWarning called for each kind of metadata that is left out
     /// @return the RDB file with that data
-    Path copySnapshot(boolean followsWrites) {
+    Path receiveSnapshot(boolean followsWrites, boolean skipsModuleKeys, Consumer<String> onWarning) {
         sourceLink.requestSnapshot();
-        var snapshotFile = sourceLink.receiveSnapshot();
+        var path = sourceLink.receiveSnapshot();
         if (followsWrites) {
             sourceLink.startReceivingCommands();
         }
+        read(path, new Check(skipsModuleKeys, onWarning));
+        return path;
+    }
+
+    /// Sends the keys and functions of a [received][#receiveSnapshot] file to the target.
+    void sendSnapshot(Path snapshotFile, boolean followsWrites) {
         try (var tasks = new Tasks<Boolean>()) {
             for (int i = 0; i < PARALLEL_SENDER_COUNT; i++) {
                 int partIndex = i;
@@ -63,16 +72,20 @@ final class SourceImport implements AutoCloseable {
             }
             tasks.awaitAll(() -> {});
         }
-        return snapshotFile;
     }
 
     /// Each connection reads the whole file and sends the keys of every fourth slot.
     private void sendSnapshotPart(Path path, int partIndex, boolean followsWrites) {
         var connections = connectToTarget(followsWrites);
-        try (var sender = new KeySender(targetMasters, connections, sentKeyCount);
-                var file = new RdbFile(path)) {
-            file.read(new Part(sender, partIndex));
+        try (var sender = new KeySender(targetMasters, connections, sentKeyCount)) {
+            read(path, new Part(sender, partIndex));
             sender.flush();
+        }
+    }
+
+    private void read(Path path, RdbFile.Visitor visitor) {
+        try (var file = new RdbFile(path)) {
+            file.read(visitor);
         } catch (IOException e) {
             throw new OperatorException(
                     "cannot read the RDB file of " + sourceLink.masterAddress().displayText() + ": " + e.getMessage());
@@ -142,6 +155,25 @@ final class SourceImport implements AutoCloseable {
         sourceLink.close();
     }
 
+    /// Looks only at what cannot be copied.
+    private record Check(boolean skipsModuleKeys, Consumer<String> warnings) implements RdbFile.Visitor {
+        @Override
+        public void onFunctionLibrary(byte[] librarySource) {}
+
+        @Override
+        public void onEntry(RdbFile.Entry entry) {}
+
+        @Override
+        public boolean maySkipModuleKey(String type) {
+            return skipsModuleKeys;
+        }
+
+        @Override
+        public void onWarning(String warning) {
+            warnings.accept(warning);
+        }
+    }
+
     /// Sends the keys of some of the slots. Part 0 also handles everything in the file that is not a key.
     private final class Part implements RdbFile.Visitor {
         private final KeySender sender;
@@ -172,7 +204,7 @@ final class SourceImport implements AutoCloseable {
         }
 
         @Override
-        public boolean maySkipModuleData(String type) {
+        public boolean maySkipModuleKey(String type) {
             if (partIndex == 0) {
                 skippedData.countSkippedModuleData(type);
             }

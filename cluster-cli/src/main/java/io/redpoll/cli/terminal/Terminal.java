@@ -77,6 +77,12 @@ public final class Terminal {
         err.flush();
     }
 
+    public void printWarning(String text) {
+        endProgressLine();
+        err.println(styled(Style.DOUBTFUL, "[WARN]") + " " + text);
+        err.flush();
+    }
+
     public String styled(Style style, String text) {
         return isInteractive ? "\u001b[" + style.ansiCode + "m" + text + "\u001b[0m" : text;
     }

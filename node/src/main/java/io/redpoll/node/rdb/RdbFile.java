@@ -1,5 +1,6 @@
 package io.redpoll.node.rdb;
 
+import io.redpoll.node.journal.Disk;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.NativeBytes;
 import io.redpoll.platform.bytes.Slice;
@@ -10,7 +11,6 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
 /// Reads an RDB file entry by entry, without a keyspace: for tools, which copy values without decoding them. Used by
@@ -29,13 +29,16 @@ public final class RdbFile implements AutoCloseable {
         /// A key and its value, valid until the next one.
         void onEntry(Entry entry);
 
-        /// Called for a key or other data that only a Redis module can read.
+        /// Called for a key whose module type a node lacks.
         ///
         /// @param moduleTypeName the name of the module's type, 9 characters
-        /// @return true to skip the data; false (the default) to fail reading the file
-        default boolean maySkipModuleData(String moduleTypeName) {
+        /// @return true to skip the key; false (the default) to fail at the end of the file, naming such keys
+        default boolean maySkipModuleKey(String moduleTypeName) {
             return false;
         }
+
+        /// Called at the end of the file, once for each kind of metadata that was skipped.
+        default void onWarning(String warning) {}
     }
 
     private final Path path;
@@ -44,10 +47,13 @@ public final class RdbFile implements AutoCloseable {
 
     /// @throws IOException if there is no such file
     public RdbFile(Path path) throws IOException {
+        this(Disk.system(), path);
+    }
+
+    /// Like [#RdbFile(Path)], for a file on this disk.
+    public RdbFile(Disk disk, Path path) throws IOException {
         this.path = path;
-        try (var file = FileChannel.open(path)) {
-            mappedFile = file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena);
-        }
+        mappedFile = disk.map(path, arena);
     }
 
     /// A key with its value and metadata.
@@ -141,7 +147,8 @@ public final class RdbFile implements AutoCloseable {
         }
 
         /// Returns false, and stops before the value, if that belongs to a module type that the node lacks.
-        private boolean tryReadEntry(int firstByte) throws RdbException {
+        private boolean tryReadEntry(int firstByte, RdbHeader header, UnsupportedContent unsupported)
+                throws RdbException {
             expiresAtMs = 0;
             idleSeconds = -1;
             lfuFrequency = -1;
@@ -151,18 +158,19 @@ public final class RdbFile implements AutoCloseable {
                     case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(1, reader.readLongLE());
                     case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(1, reader.readIntLE() * 1000L);
                     case RdbOpcode.IDLE_SECONDS -> idleSeconds = reader.readCount();
+                    case RdbOpcode.MODULE_KEY_METADATA -> unsupported.skipModuleKeyMetadata(reader);
                     default -> lfuFrequency = reader.readByte();
                 }
                 opcode = reader.readByte();
             }
             typePosition = reader.position() - 1;
+            boolean isSupported = UnsupportedContent.trySkipEntry(reader, header, opcode, database);
+            long endPosition = reader.position();
+            reader.seek(typePosition + 1);
             key = reader.readKey();
             valuePosition = reader.position();
-            if (reader.isUnsupportedModule(opcode)) {
-                return false;
-            }
-            reader.skipValue(opcode);
-            return true;
+            reader.seek(endPosition);
+            return isSupported;
         }
     }
 
@@ -177,6 +185,17 @@ public final class RdbFile implements AutoCloseable {
         }
     }
 
+    /// Checks the structure of the file and the types of its keys, as [#read] does.
+    public void requireReadable() throws IOException {
+        read(new Visitor() {
+            @Override
+            public void onFunctionLibrary(byte[] librarySource) {}
+
+            @Override
+            public void onEntry(Entry entry) {}
+        });
+    }
+
     /// Like [#read], for a file that continues with commands after the snapshot.
     ///
     /// @return how long the snapshot is
@@ -184,8 +203,17 @@ public final class RdbFile implements AutoCloseable {
         var reader = new RdbReader(mappedFile.address(), mappedFile.byteSize());
         try (reader) {
             var header = RdbHeader.read(mappedFile.address(), reader);
+            var unsupported = new UnsupportedContent();
             var entry = new Entry(Math.min(header.version(), RdbType.READABLE_VERSION_MAX), reader);
             for (int opcode = reader.readByte(); opcode != RdbOpcode.END_OF_FILE; opcode = reader.readByte()) {
+                if (header.startsEntry(opcode)) {
+                    if (entry.tryReadEntry(opcode, header, unsupported)) {
+                        visitor.onEntry(entry);
+                    } else {
+                        skipModuleValue(entry, visitor, unsupported);
+                    }
+                    continue;
+                }
                 switch (opcode) {
                     case RdbOpcode.SELECT_DATABASE -> entry.database = (int) reader.readCount();
                     case RdbOpcode.RESIZE_DATABASE -> {
@@ -202,33 +230,33 @@ public final class RdbFile implements AutoCloseable {
                         reader.readCount();
                         reader.readCount();
                     }
-                    case RdbOpcode.MODULE_AUX -> skipModuleData(reader, visitor);
+                    case RdbOpcode.MODULE_AUX -> unsupported.skipModuleRecord(reader);
+                    case RdbOpcode.SLOT_IMPORT -> unsupported.skipSlotImport(reader);
                     case RdbOpcode.FUNCTION_PRE_GA -> throw new RdbException("it contains data that no node can load");
-                    default -> {
-                        if (entry.tryReadEntry(opcode)) {
-                            visitor.onEntry(entry);
-                        } else {
-                            skipModuleData(reader, visitor);
-                        }
-                    }
+                    default -> throw new AssertionError(opcode);
                 }
             }
             if (header.hasChecksum()) {
                 verifyChecksum(reader);
             }
+            unsupported.requireNoKeys(path);
+            unsupported.warnings().forEach(visitor::onWarning);
             return reader.position();
         } catch (RdbException e) {
             throw new IOException(
-                    "%s is damaged: at byte %d: %s".formatted(path, reader.position(), e.getMessage()), e);
+                    "%s is damaged, or from a newer server: at byte %d: %s"
+                            .formatted(path, reader.position(), e.getMessage()),
+                    e);
         }
     }
 
-    private static void skipModuleData(RdbReader reader, Visitor visitor) throws RdbException {
-        var moduleTypeName = reader.readModuleName();
-        if (!visitor.maySkipModuleData(moduleTypeName)) {
-            throw new RdbException("it holds data of the module type '" + moduleTypeName + "', which no node can load");
+    private static void skipModuleValue(Entry entry, Visitor visitor, UnsupportedContent unsupported)
+            throws RdbException {
+        long id = entry.reader.readLength();
+        if (!visitor.maySkipModuleKey(RdbModules.typeName(id))) {
+            unsupported.addKey(entry.key, entry.database, id);
         }
-        reader.skipModuleData();
+        entry.reader.skipModuleData();
     }
 
     private void verifyChecksum(RdbReader reader) throws RdbException {

@@ -42,6 +42,13 @@ public record RdbHeader(boolean isValkey, int version) {
         return version >= CHECKSUM_VERSION_MIN;
     }
 
+    /// Whether a key follows this byte, possibly after attributes. True for an unknown opcode, too.
+    boolean startsEntry(int opcode) {
+        return opcode == RdbOpcode.SLOT_IMPORT
+                ? !isValkey
+                : opcode < RdbOpcode.SLOT_IMPORT || RdbPartLoader.isKeyMetadataOpcode(opcode);
+    }
+
     /// Whether the number means something else in this file than in [RdbType].
     boolean redefinesType(int type) {
         return isValkey && version > RdbType.READABLE_VERSION_MAX && type > RdbType.HASH_WITH_TTL_VALKEY;

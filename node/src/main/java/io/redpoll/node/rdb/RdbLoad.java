@@ -31,6 +31,7 @@ public final class RdbLoad {
     private final boolean verifiesChecksum;
     private final LoadProgress progress;
     private final RdbLoaders parallelLoaders;
+    private final UnsupportedContent unsupported = new UnsupportedContent();
 
     private long checksum;
     private long checksummedBytes;
@@ -85,8 +86,8 @@ public final class RdbLoad {
                 if (opcode == RdbOpcode.END_OF_FILE) {
                     break;
                 }
-                if (startsEntry(opcode)) {
-                    addEntryToPart(opcode);
+                if (header.startsEntry(opcode)) {
+                    addEntryToPart(opcode, header);
                 } else {
                     submitScannedPart();
                     handleOpcode(opcode, librarySink);
@@ -103,6 +104,8 @@ public final class RdbLoad {
                 verifyChecksum();
             }
             parallelLoaders.awaitAllParts();
+            unsupported.requireNoKeys(path);
+            unsupported.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
             if (parallelLoaders.emptyKeysSkipped() > 0) {
                 LOG.log(
                         Level.WARNING,
@@ -113,7 +116,7 @@ public final class RdbLoad {
         } catch (RdbException e) {
             var errorWithPosition = e.withPosition(reader.position(), entryStartPosition);
             throw new IOException(
-                    "%s cannot be loaded: at byte %d, in what begins at byte %d: %s. Restore it from a copy, or see what redis-check-rdb says of it."
+                    "%s cannot be loaded: at byte %d, in what begins at byte %d: %s. Unless a newer server wrote it, restore it from a copy, or see what redis-check-rdb says of it."
                             .formatted(
                                     path,
                                     errorWithPosition.position(),
@@ -150,9 +153,8 @@ public final class RdbLoad {
             case RdbOpcode.FUNCTION_LIBRARY -> librarySink.accept(reader.readLibrarySource());
             case RdbOpcode.FUNCTION_PRE_GA ->
                 throw new RdbException("it holds a function as only release candidates of Redis 7.0 wrote it");
-            case RdbOpcode.MODULE_AUX ->
-                throw new RdbException(
-                        "it holds data of the module '" + reader.readModuleName() + "', which is not supported");
+            case RdbOpcode.MODULE_AUX -> unsupported.skipModuleRecord(reader);
+            case RdbOpcode.SLOT_IMPORT -> unsupported.skipSlotImport(reader);
             default -> throw new AssertionError(opcode);
         }
     }
@@ -168,10 +170,6 @@ public final class RdbLoad {
             throw new IOException("the master writes to a database that does not exist here (databases)");
         }
         return databaseNumber;
-    }
-
-    private static boolean startsEntry(int opcode) {
-        return opcode < RdbOpcode.SLOT_INFO || RdbPartLoader.isKeyMetadataOpcode(opcode);
     }
 
     private void selectDatabase(long databaseNumber) throws RdbException {
@@ -209,19 +207,26 @@ public final class RdbLoad {
     /// Skips an entry, which is loaded later together with its neighbours.
     ///
     /// @param opcode its first byte, which has been read already
-    private void addEntryToPart(int opcode) throws IOException, RdbException {
+    private void addEntryToPart(int opcode, RdbHeader header) throws IOException, RdbException {
         if (partBeingScanned == null) {
             partBeingScanned = new RdbPart(currentDatabase, reader.position() - 1);
         }
         int type = opcode;
         while (RdbPartLoader.isKeyMetadataOpcode(type)) {
-            RdbPartLoader.skipKeyMetadata(type, reader);
+            RdbPartLoader.skipKeyMetadata(type, reader, unsupported);
             type = reader.readByte();
         }
         long keyPosition = reader.position();
         long decompressedStart = reader.decompressedPosition();
-        reader.skipString();
-        reader.skipValue(type);
+        if (!UnsupportedContent.trySkipEntry(reader, header, type, currentDatabase)) {
+            unsupported.addKey(reader.keyAt(keyPosition), currentDatabase, reader.readLength());
+            reader.skipModuleData();
+        }
+        if (unsupported.hasKeys()) { // the load fails, and only continues to name all such keys
+            partBeingScanned = null;
+            requireNotCancelled();
+            return;
+        }
         partBeingScanned.addEntry(keyPosition, reader.position());
         boolean isLarge = reader.decompressedPosition() - decompressedStart > parallelLoaders.parallelEntryBytesMax();
         if (partBeingScanned.isFull() || isLarge) {

@@ -23,6 +23,7 @@ final class RdbModules {
 
     private static final String TYPE_NAME_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     private static final int TYPE_NAME_LENGTH = 9;
+    private static final int METADATA_NAME_LENGTH = 4;
     private static final int VERSION_BITS = 10;
 
     private RdbModules() {}
@@ -37,11 +38,27 @@ final class RdbModules {
     }
 
     static String typeName(long moduleTypeId) {
+        return decodeName(moduleTypeId, TYPE_NAME_LENGTH);
+    }
+
+    /// The name of a class of [key metadata][RdbOpcode#MODULE_KEY_METADATA].
+    static String metadataName(int descriptor) {
+        return decodeName((long) descriptor << Integer.SIZE, METADATA_NAME_LENGTH);
+    }
+
+    /// Decodes the characters in the highest bits.
+    private static String decodeName(long bits, int length) {
         var name = new StringBuilder();
-        for (int i = 1; i <= TYPE_NAME_LENGTH; i++) {
-            name.append(TYPE_NAME_ALPHABET.charAt((int) (moduleTypeId >>> (Long.SIZE - 6 * i)) & 63));
+        for (int i = 1; i <= length; i++) {
+            name.append(TYPE_NAME_ALPHABET.charAt((int) (bits >>> (Long.SIZE - 6 * i)) & 63));
         }
         return name.toString();
+    }
+
+    /// The name and version of a type, for messages.
+    static String describeType(long moduleTypeId) {
+        return "the module type '%s' in version %d"
+                .formatted(typeName(moduleTypeId), moduleTypeId & ((1 << VERSION_BITS) - 1));
     }
 
     /// The type with this name and version; null if the node has none.
@@ -80,7 +97,6 @@ final class RdbModules {
 
     /// The error for a value whose id has no [#findType(long)].
     static RdbException unsupportedTypeError(long moduleTypeId) {
-        return new RdbException("it is a value of the module type '%s' in version %d, which is not supported"
-                .formatted(typeName(moduleTypeId), moduleTypeId & ((1 << VERSION_BITS) - 1)));
+        return new RdbException("it is a value of " + describeType(moduleTypeId) + ", which is not supported");
     }
 }

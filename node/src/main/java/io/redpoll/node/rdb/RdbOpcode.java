@@ -2,6 +2,15 @@ package io.redpoll.node.rdb;
 
 /// The opcodes of an RDB file: bytes that appear in place of a value's type and introduce other data (Redis's rdb.h).
 public final class RdbOpcode {
+    /// The numbers from here on are opcodes, known or not. Servers count them down from 255, and types up from 0.
+    static final int OPCODE_MIN = 200;
+
+    /// Followed by the data that modules have attached to the next key (Redis 8.6): a count, and for each class of
+    /// data a descriptor of four bytes and [items][RdbModules].
+    static final int MODULE_KEY_METADATA = 243;
+
+    /// In a file of Valkey 9, followed by the name of a slot migration, a count, and that many ranges of slots.
+    static final int SLOT_IMPORT = 243;
     /// Followed by three lengths: a slot, its number of keys, and how many of them expire (Redis 7.4, Valkey 8).
     static final int SLOT_INFO = 244;
 
@@ -11,6 +20,7 @@ public final class RdbOpcode {
     /// A function in the format of release candidates of Redis 7.0.
     static final int FUNCTION_PRE_GA = 246;
 
+    /// Followed by [data of a module][RdbModules] that belongs to no key.
     static final int MODULE_AUX = 247;
 
     /// Followed by a length: the idle time of the next key, in seconds.

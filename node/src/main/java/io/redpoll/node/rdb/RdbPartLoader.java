@@ -81,7 +81,7 @@ final class RdbPartLoader implements AutoCloseable {
                 keyspace.locks().lock(slot);
                 try {
                     for (; entryIndex < endIndex; entryIndex++) {
-                        loadEntry(entryIndex, reader);
+                        loadEntry(entryIndex, part.database, reader);
                     }
                 } finally {
                     keyspace.locks().unlock(slot);
@@ -128,7 +128,7 @@ final class RdbPartLoader implements AutoCloseable {
         return key.point(key.address(), key.length(), keyHashes[entryIndex], keySlots[entryIndex]);
     }
 
-    private void loadEntry(int entryIndex, RdbReader reader) throws RdbException {
+    private void loadEntry(int entryIndex, int database, RdbReader reader) throws RdbException {
         expiresAtMs = Strings.NO_EXPIRY;
         idleSeconds = -1;
         lfuFrequency = -1;
@@ -138,6 +138,14 @@ final class RdbPartLoader implements AutoCloseable {
             type = reader.readByte();
         }
         var key = readKey(entryIndex, reader);
+        try {
+            loadValue(key, type, reader);
+        } catch (RdbException e) {
+            throw e.withKey(key, database);
+        }
+    }
+
+    private void loadValue(Slice key, int type, RdbReader reader) throws RdbException {
         if (dropsExpiredKeys && expiresAtMs != Strings.NO_EXPIRY && expiresAtMs <= nowMs) {
             reader.readValue(type, RdbSink.NO_OP);
             expiredKeysSkipped++;
@@ -161,15 +169,19 @@ final class RdbPartLoader implements AutoCloseable {
     /// Whether this byte begins an attribute of the next entry.
     static boolean isKeyMetadataOpcode(int opcode) {
         return switch (opcode) {
-            case RdbOpcode.EXPIRES_MS, RdbOpcode.EXPIRES_SECONDS, RdbOpcode.IDLE_SECONDS, RdbOpcode.LFU_FREQUENCY ->
-                true;
+            case RdbOpcode.EXPIRES_MS,
+                    RdbOpcode.EXPIRES_SECONDS,
+                    RdbOpcode.IDLE_SECONDS,
+                    RdbOpcode.LFU_FREQUENCY,
+                    RdbOpcode.MODULE_KEY_METADATA -> true;
             default -> false;
         };
     }
 
     /// Skips the bytes after the first byte of an attribute.
-    static void skipKeyMetadata(int opcode, RdbReader reader) throws RdbException {
+    static void skipKeyMetadata(int opcode, RdbReader reader, UnsupportedContent unsupported) throws RdbException {
         switch (opcode) {
+            case RdbOpcode.MODULE_KEY_METADATA -> unsupported.skipModuleKeyMetadata(reader);
             case RdbOpcode.EXPIRES_MS -> reader.skip(Long.BYTES);
             case RdbOpcode.EXPIRES_SECONDS -> reader.skip(Integer.BYTES);
             case RdbOpcode.IDLE_SECONDS -> reader.readCount();
@@ -183,6 +195,7 @@ final class RdbPartLoader implements AutoCloseable {
             case RdbOpcode.EXPIRES_SECONDS ->
                 expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readIntLE() * 1000L);
             case RdbOpcode.IDLE_SECONDS -> idleSeconds = reader.readCount();
+            case RdbOpcode.MODULE_KEY_METADATA -> reader.skipModuleKeyMetadata(_ -> {});
             default -> lfuFrequency = reader.readByte();
         }
     }

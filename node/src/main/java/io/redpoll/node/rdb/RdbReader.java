@@ -9,6 +9,7 @@ import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MeasuredHeap;
 import io.redpoll.platform.process.MemoryCeiling;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 
 /// Reads values in the format of RDB files and DUMP payloads, in every encoding that Redis has ever used for its core
 /// types.
@@ -87,12 +88,39 @@ public final class RdbReader implements AutoCloseable {
     ///     collections in DUMP payloads, and skips them in files
     /// @throws RdbException if the bytes are not a value, or if its type is not supported
     public boolean readValue(RdbSink sink) throws RdbException {
-        return readValue(readByte(), sink);
+        return readValue(readPayloadType(), sink);
+    }
+
+    /// Reads the type of a value in a DUMP payload, where the metadata of modules may precede it.
+    private int readPayloadType() throws RdbException {
+        int code = readByte();
+        if (code != RdbOpcode.MODULE_KEY_METADATA) {
+            return code;
+        }
+        skipModuleKeyMetadata(_ -> {});
+        return readByte();
+    }
+
+    /// Skips the bytes after [RdbOpcode#MODULE_KEY_METADATA], and reports the name of each class of data.
+    void skipModuleKeyMetadata(Consumer<String> onName) throws RdbException {
+        for (long left = readCount(); left > 0; left--) {
+            onName.accept(RdbModules.metadataName(readIntLE()));
+            skipModuleData();
+        }
     }
 
     /// The key of an entry in a file, valid until the next one is read.
     Slice readKey() throws RdbException {
         return readString(keyBuffer);
+    }
+
+    /// Like [#readKey()], for the key at a position. Does not change the position of the reader.
+    Slice keyAt(long position) throws RdbException {
+        long savedAddress = nextAddress;
+        seek(position);
+        var key = readKey();
+        nextAddress = savedAddress;
+        return key;
     }
 
     /// Reads the value of a type.
@@ -165,7 +193,7 @@ public final class RdbReader implements AutoCloseable {
                 sink.onModuleValue(new RdbModuleValue(readModuleType(), this, elementBuffer));
                 yield true;
             }
-            default -> throw new RdbException("values of type " + type + " are not supported");
+            default -> throw RdbException.unsupportedType(type);
         };
     }
 
@@ -282,7 +310,7 @@ public final class RdbReader implements AutoCloseable {
     public long decompressedValueBytes() throws RdbException {
         long savedAddress = nextAddress;
         decompressedBytesSkipped = 0;
-        skipValue(readByte());
+        skipValue(readPayloadType());
         long bytes = nextAddress - savedAddress + decompressedBytesSkipped;
         nextAddress = savedAddress;
         return bytes;
@@ -295,11 +323,6 @@ public final class RdbReader implements AutoCloseable {
         skipString();
         nextAddress = savedAddress;
         return decompressedBytesSkipped;
-    }
-
-    /// Reads the id of a [module's data][RdbModules], and returns its name.
-    String readModuleName() throws RdbException {
-        return RdbModules.typeName(readLength());
     }
 
     private ModuleType readModuleType() throws RdbException {

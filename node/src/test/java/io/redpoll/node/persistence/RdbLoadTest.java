@@ -167,14 +167,12 @@ class RdbLoadTest {
 
     @Test
     void errorNamesUnsupportedData() {
-        // the first 54 bits of the module id are 0, which encodes the name AAAAAAAAA
-        var module = bytes("REDIS0010", 0xfe, 0, 7, 1, "k", 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
-        assertRefused(module, "it is a value of the module type 'AAAAAAAAA' in version 1, which is not supported");
-        var data = bytes("REDIS0010", 0xf7, 0x81, 0, 0, 0, 0, 0, 0, 0, 1, 0xff);
-        assertRefused(data, "it holds data of the module 'AAAAAAAAA', which is not supported");
         assertRefused(bytes("REDIS0010", 0xfe, 16, 0xff), "it has keys in database 16, and there are 16 here");
         assertRefused(bytes("REDIS0000", 0xff), "the version of the format is not a positive number");
-        assertRefused(bytes("REDIS0010", 77, 1, "k"), "values of type 77 are not supported");
+        assertRefused(bytes("REDIS0010", 77, 1, "k"), "key 'k' in database 0: values of type 77 are not supported");
+        assertRefused(bytes("VALKEY081", 24, 1, "k"), "key 'k' in database 0: values of type 24 are not supported");
+        assertRefused(bytes("REDIS0015", 242, 1, "k"), "records with the opcode 242 are not supported");
+        assertRefused(bytes("REDIS0010", 11, 1, "k", 1, "x", 0xff), "key 'k' in database 0: an intset is damaged");
     }
 
     private void assertRefused(byte[] file, String reason) {

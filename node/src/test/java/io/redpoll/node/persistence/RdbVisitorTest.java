@@ -58,7 +58,7 @@ class RdbVisitorTest {
                 }
 
                 @Override
-                public boolean maySkipModuleData(String type) {
+                public boolean maySkipModuleKey(String type) {
                     return modules.add(type);
                 }
             });
@@ -95,7 +95,7 @@ class RdbVisitorTest {
                 with(new int[] {7, 1, 'm'}, MODULE, new int[] {1, 9, 3, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0}),
                 new int[] {0, 1, 'k', 1, 'v'});
         assertEquals(1, digests(modules, bytes).size());
-        assertEquals(List.of("AAAAAAAAA", "AAAAAAAAA"), modules);
+        assertEquals(List.of("AAAAAAAAA"), modules);
     }
 
     @Test

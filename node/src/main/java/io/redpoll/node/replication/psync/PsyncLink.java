@@ -4,6 +4,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.rdb.RdbFile;
 import io.redpoll.node.replay.MasterStreamApplier;
 import io.redpoll.node.replication.stream.DataLossPolicy;
 import io.redpoll.node.replication.stream.DataReplacement;
@@ -386,6 +387,9 @@ final class PsyncLink implements MasterLink {
                 throw e;
             }
             newKeyspace.deleteAll();
+            try (var file = new RdbFile(redisMasters.disk(), rdbPath)) {
+                file.requireReadable(); // otherwise the current data must stay
+            }
             newKeyspace.loadLimit().beginReplication();
             return dataReplacement.deleteOldDataThenLoad(
                     newKeyspace,
