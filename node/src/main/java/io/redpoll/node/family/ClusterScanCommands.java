@@ -16,6 +16,7 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.family.ScanCommands.Filter;
+import io.redpoll.node.session.Caller;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
@@ -159,7 +160,9 @@ public final class ClusterScanCommands implements Family {
 
     /// Replies with OK. Both modes delete the keys before the reply. Journalled as DEL.
     void flushslot(Call call) {
-        requireCluster();
+        if (call.session().caller() != Caller.REPLAY) { // a single node may load the file of a cluster's node
+            requireCluster();
+        }
         int slot = Call.parseSlot(call.at(2));
         if (call.count() > 4
                 || (call.count() == 4 && !call.at(3).is("ASYNC") && !call.at(3).is("SYNC"))) {

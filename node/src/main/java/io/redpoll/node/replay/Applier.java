@@ -52,6 +52,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Slices for more arguments than this are not kept for the next batch.
     private static final int RETAINED_ARGUMENTS_MAX = 1024;
 
+    private static final int KEY_BYTES_SHOWN_MAX = 100;
+
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
     private static final int PARSED_IN_ONE_PASS_BYTES_MAX = 256 << 10;
 
@@ -262,7 +264,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     Command findCommand(Slice[] arguments, int argumentCount) {
         var command = commandFinder.find(arguments, argumentCount);
         if (command == Command.UNKNOWN || command.hasSubcommands()) {
-            throw new IllegalArgumentException("unknown command '" + arguments[0] + "'");
+            var subject = argumentCount > 1 ? " for '" + arguments[1].prefixAsText(KEY_BYTES_SHOWN_MAX) + "'" : "";
+            throw new IllegalArgumentException("unknown command '" + arguments[0] + "'" + subject);
         }
         if (!command.acceptsArgumentCount(argumentCount)) {
             throw new IllegalArgumentException("wrong number of arguments for '" + command.name + "'");

@@ -1,12 +1,17 @@
 package io.redpoll.node.replay;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.NativeBytes;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.process.MemoryCeiling;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -15,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the commands of a file on all cores. The slot of a key determines which thread (lane) runs its commands, so
@@ -26,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(Replay.class.getName());
     private static final int BATCHES_PER_WORKER = 4;
 
     /// The most heap memory that the batches and the applier of a lane keep.
@@ -44,14 +51,20 @@ public final class Replay implements AutoCloseable {
         void runIfNeeded(Keyspace loadingKeyspace, Runnable releaseCaches);
     }
 
+    private final Keyspace keyspace;
     private final Applier serialApplier;
     private final Runnable afterCommand;
     private final List<Lane> slotRangeWorkers = new ArrayList<>();
     private final AtomicReference<@Nullable RuntimeException> fatalFailure = new AtomicReference<>();
+    private final NativeBytes clusterWord = new NativeBytes();
+    private final NativeBytes flushslotWord = new NativeBytes();
+    private final NativeBytes slotWord = new NativeBytes();
+    private boolean hasSkippedIndex;
     private long failedCommandCount;
     private String firstCommandError = "";
 
     public Replay(Appliers appliers, Keyspace keyspace, Compaction compaction) {
+        this.keyspace = keyspace;
         Runnable releaseCaches = this::releaseCaches;
         afterCommand = () -> compaction.runIfNeeded(keyspace, releaseCaches);
         serialApplier = appliers.forFile(keyspace, this::recordFailedCommand);
@@ -73,7 +86,16 @@ public final class Replay implements AutoCloseable {
     /// @throws IllegalArgumentException if there is no such command
     /// @throws IllegalStateException if an earlier command could not be run
     public void apply(int db, Slice[] arguments, int argumentCount) {
-        var command = serialApplier.findCommand(arguments, argumentCount);
+        if (ForeignCommands.isSlotDeletion(arguments, argumentCount)) {
+            deleteSlots(ForeignCommands.deletedSlots(arguments, argumentCount));
+        } else if (ForeignCommands.isIndexDefinition(arguments, argumentCount)) {
+            warnOfIndexOnce();
+        } else if (!ForeignCommands.isMigrationState(arguments, argumentCount)) {
+            apply(serialApplier.findCommand(arguments, argumentCount), db, arguments, argumentCount);
+        }
+    }
+
+    private void apply(Command command, int db, Slice[] arguments, int argumentCount) {
         if (command.hasOneKey()
                 && argumentCount > command.firstKeyIndex
                 && argumentCount <= CommandBatch.ARGUMENTS_MAX) {
@@ -84,6 +106,34 @@ public final class Replay implements AutoCloseable {
             awaitAllApplied();
             serialApplier.applyCommand(command, db, arguments, argumentCount);
             afterCommand.run();
+        }
+    }
+
+    private void deleteSlots(BitSet slots) {
+        awaitAllApplied();
+        for (int db = 0; db < keyspace.databaseCount(); db++) {
+            int slot = keyspace.keyCount(db) == 0 ? -1 : slots.nextSetBit(0);
+            for (; slot >= 0; slot = slots.nextSetBit(slot + 1)) {
+                if (keyspace.keyCount(db, slot) > 0) {
+                    flushSlot(db, slot);
+                }
+            }
+        }
+    }
+
+    private void flushSlot(int db, int slot) {
+        Slice[] words = {
+            clusterWord.copyOf("CLUSTER".getBytes(US_ASCII)),
+            flushslotWord.copyOf("FLUSHSLOT".getBytes(US_ASCII)),
+            slotWord.copyOf(Integer.toString(slot).getBytes(US_ASCII))
+        };
+        apply(serialApplier.findCommand(words, words.length), db, words, words.length);
+    }
+
+    private void warnOfIndexOnce() {
+        if (!hasSkippedIndex) {
+            hasSkippedIndex = true;
+            LOG.warning("Skipped the commands of the append-only file that define search indexes (FT.CREATE)");
         }
     }
 

@@ -73,6 +73,30 @@ class AofUpgradeTest {
         assertHolds("EXISTS key later", ":2");
     }
 
+    /// The commands are as Redis 8.8.0 and Valkey 9.1.0 write them. The keys are in the slots 15495, 3300, 7365, 11298.
+    @Test
+    void slotMigrationsAreReplayed() throws IOException {
+        Files.write(
+                directory.resolve("appendonly.aof"),
+                RespCommands.encode(
+                        "CLUSTER SYNCSLOTS ESTABLISH SOURCE 35b7 NAME 2a68 SLOTSRANGE 15000 15600",
+                        "MSET a 1 b 1 c 1 d 1",
+                        "CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME 2a68",
+                        "SET {a}late 1",
+                        "TRIMSLOTS RANGES 2 15000 15495 3300 3300",
+                        "SET b 2",
+                        "CLUSTER FLUSHSLOT 7365 ASYNC"));
+        assertHolds("MGET a {a}late b c d", "[$nil, $nil, $2, $nil, $1]");
+    }
+
+    @Test
+    void definitionsOfSearchIndexesAreSkipped() throws IOException {
+        Files.write(
+                directory.resolve("appendonly.aof"),
+                RespCommands.encode("FT.CREATE index SCHEMA f TEXT", "HSET h f v", "FT._DROPINDEXIFX index"));
+        assertHolds("HGET h f", "$v");
+    }
+
     @Test
     void lsetOfRedis8UsesTheLow32BitsOfItsIndex() throws IOException {
         Files.write(
@@ -206,7 +230,7 @@ class AofUpgradeTest {
         var error = assertThrows(IOException.class, () -> start(directory));
         assertTrue(
                 Objects.requireNonNull(error.getMessage())
-                        .contains("appendonly.aof, at byte " + before.length + ": unknown command 'JSON.SET'"),
+                        .contains("appendonly.aof, at byte " + before.length + ": unknown command 'JSON.SET' for 'a'"),
                 error.getMessage());
     }
 
