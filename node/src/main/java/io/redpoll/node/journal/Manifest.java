@@ -1,5 +1,6 @@
 package io.redpoll.node.journal;
 
+import io.redpoll.node.config.JournalConfig;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The list of files that make up the log, in the format of Redis 7: one line for each, in the order of their bytes.
@@ -95,6 +97,19 @@ public record Manifest(@Nullable Entry baseFile, List<Entry> incrementalFiles, L
     /// The manifest in `directory`; [#EMPTY] if there is none.
     static Manifest read(Disk disk, Path directory, String fileNamePrefix) throws IOException {
         return readFile(disk, directory.resolve(fileNameFor(fileNamePrefix)), fileNamePrefix, true);
+    }
+
+    /// The manifest of the log and the files that it names, if another server has written it; otherwise nothing.
+    public static List<Path> listForeignFiles(Disk disk, JournalConfig config) throws IOException {
+        var directory = config.aofDirectoryPath();
+        var path = directory.resolve(fileNameFor(config.aofFileName()));
+        if (!disk.exists(path) || disk.readText(path).startsWith(HEADER_PREFIX)) {
+            return List.of();
+        }
+        var manifest = read(disk, directory, config.aofFileName());
+        var entries = Stream.concat(Stream.ofNullable(manifest.baseFile), manifest.incrementalFiles.stream());
+        return Stream.concat(entries.map(entry -> directory.resolve(entry.name())), Stream.of(path))
+                .toList();
     }
 
     /// Like [#read], but the checksum may be wrong.

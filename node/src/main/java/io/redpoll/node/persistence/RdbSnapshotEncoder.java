@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.journal.Rewrite;
+import io.redpoll.node.rdb.RdbHeader;
 import io.redpoll.node.rdb.RdbOpcode;
 import io.redpoll.node.rdb.RdbWriter;
 import io.redpoll.node.rdb.SavedPosition;
@@ -213,6 +214,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         }
         writeAuxField("redis-ver", redisVersion);
         writeAuxField("redis-bits", "64");
+        writeAuxField(RdbHeader.OWN_AUX_FIELD_NAME, "1");
         writeAuxField("ctime", Long.toString(nowMs / 1000));
         writeAuxField("used-mem", Long.toString(keyspace.usedMemory()));
         writeAuxField("aof-base", aofRewrite != null ? "1" : "0");

@@ -117,10 +117,12 @@ public final class Recovery implements AutoCloseable {
     private @Nullable AofLoadResult loadAofOrRdb(Replay.Compaction compaction) throws IOException {
         TemporaryFile.deleteLeftoverFiles(disk, appendOnlyFile.config().dataDirectory());
         var rdbConfig = snapshotConfig.get();
+        var originals = new OriginalFiles(disk, appendOnlyFile.config(), rdbConfig.rdbPath());
         if (!appendOnlyFile.config().isAofEnabled()) {
             new OutdatedMark(appendOnlyFile.config(), disk).writeOrWarn(shardId.get());
             if (disk.exists(rdbConfig.rdbPath())) {
                 loader.loadRdb(rdbConfig, keyspace);
+                originals.keepOrWarn();
                 rdbPositions.resumeJournalAtLoadedPosition();
             }
             return null;
@@ -134,9 +136,10 @@ public final class Recovery implements AutoCloseable {
         try {
             aofLoadResult = loader.loadAppendOnlyFile(keyspace, compaction);
         } catch (IOException e) {
-            upgrade.undoRdbCopy();
+            upgrade.undoCopy();
             throw e;
         }
+        originals.keepOrWarn();
         if (aofLoadResult.mayLackRecentWrites()
                 && !new OutdatedMark(appendOnlyFile.config(), disk)
                         .readShardId()

@@ -8,6 +8,9 @@ import java.nio.charset.StandardCharsets;
 /// Every version is read, because a new one only adds types and opcodes. Redis and Valkey number their additions
 /// independently.
 public record RdbHeader(boolean isValkey, int version) {
+    /// The name of an AUX field in every file of a node. Its other fields begin with this name, too.
+    public static final String OWN_AUX_FIELD_NAME = "redpoll";
+
     private static final String REDIS_MAGIC = "REDIS";
     private static final String VALKEY_MAGIC = "VALKEY";
     private static final int HEADER_BYTES = 9;
@@ -17,6 +20,22 @@ public record RdbHeader(boolean isValkey, int version) {
     public static boolean isPresentAt(long address, long availableBytes) {
         return availableBytes >= HEADER_BYTES
                 && (startsWith(address, REDIS_MAGIC) || startsWith(address, VALKEY_MAGIC));
+    }
+
+    /// Whether the bytes are an RDB file that no node has written.
+    public static boolean isFromOtherServer(long address, long size) {
+        try (var reader = new RdbReader(address, size)) {
+            read(address, reader);
+            while (reader.readByte() == RdbOpcode.AUX_FIELD) {
+                if (reader.readAuxText().startsWith(OWN_AUX_FIELD_NAME)) {
+                    return false;
+                }
+                reader.skipString();
+            }
+            return true;
+        } catch (RdbException notRdb) {
+            return false;
+        }
     }
 
     /// Reads the header.

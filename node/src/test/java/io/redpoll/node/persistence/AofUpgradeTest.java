@@ -1,5 +1,6 @@
 package io.redpoll.node.persistence;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -52,7 +53,7 @@ class AofUpgradeTest {
                         "INCR counter",
                         "EXEC"));
         assertHolds("MGET counter undeclared", "[$7, $6]");
-        assertFalse(Files.exists(directory.resolve("appendonly.aof")));
+        assertTrue(Files.exists(directory.resolve("appendonly.aof")), "Redis 6 needs it");
         assertTrue(Files.isDirectory(directory.resolve("appendonlydir")));
     }
 
@@ -194,7 +195,7 @@ class AofUpgradeTest {
             @Override
             public DiskFile openForAppend(Path path) throws IOException {
                 var file = super.openForAppend(path);
-                if (path.endsWith("dump.rdb")) {
+                if (path.endsWith("temp-dump.rdb")) {
                     file.writeAll("REDIS");
                     file.close();
                     throw new IOException("No space left on device");
@@ -232,6 +233,8 @@ class AofUpgradeTest {
                 Objects.requireNonNull(error.getMessage())
                         .contains("appendonly.aof, at byte " + before.length + ": unknown command 'JSON.SET' for 'a'"),
                 error.getMessage());
+        assertArrayEquals(file.toByteArray(), Files.readAllBytes(directory.resolve("appendonly.aof")));
+        assertFalse(Files.exists(directory.resolve("appendonlydir/appendonly.aof.manifest")));
     }
 
     private static void start(Path directory) throws IOException {

@@ -1,6 +1,7 @@
 package io.redpoll.node.persistence;
 
 import static io.redpoll.testing.Need.REAL_SERVER;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -52,6 +53,19 @@ class FilesOfOtherServersTest {
             assertData(client);
             assertEquals(TIMES, client.ask("HPEXPIRETIME timed FIELDS 2 a b"));
             assertEquals(TIMES, client.ask("HPEXPIRETIME timed-table FIELDS 2 a b"));
+        }
+    }
+
+    @Test
+    void onlyTheFileOfAnotherServerIsKept() throws IOException {
+        install("redis-8.6");
+        var original = Files.readAllBytes(directory.resolve("dump.rdb"));
+        for (int start = 0; start < 2; start++) {
+            try (var node = start();
+                    var client = new RespClient(node.port())) {
+                assertEquals("+OK", client.ask("SAVE"));
+            }
+            assertArrayEquals(original, Files.readAllBytes(directory.resolve("before-redpoll/dump.rdb")));
         }
     }
 
