@@ -16,6 +16,7 @@ import io.redpoll.node.server.ClientsSection;
 import io.redpoll.node.server.CpuSection;
 import io.redpoll.node.server.ErrorsSection;
 import io.redpoll.node.server.Info;
+import io.redpoll.node.server.KeySizesSection;
 import io.redpoll.node.server.KeyspaceSection;
 import io.redpoll.node.server.ModulesSection;
 import io.redpoll.node.server.NodeHelloInfo;
@@ -99,6 +100,7 @@ final class InfoParts {
                         core.servingState(),
                         () -> cluster == null ? 0 : cluster.pubSubBus().connectedNodeCount(),
                         () -> cluster == null ? 0 : cluster.pubSubBus().droppedMessageCount()),
-                new KeyspaceSection(core.keyspace())));
+                new KeyspaceSection(core.keyspace()),
+                new KeySizesSection(core.keyspace(), storageParts.keyspaceConfig)));
     }
 }

@@ -14,5 +14,8 @@ public enum Behavior {
 
     // Connections, ACL and the server
 
+    // Configuration
+    INFO_SHOWS_KEY_SIZES,
+
     // Replication and clusters
 }

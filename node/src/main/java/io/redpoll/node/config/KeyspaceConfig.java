@@ -25,6 +25,7 @@ public final class KeyspaceConfig {
     private volatile int lfuDecayMinutes = LFU_DECAY_MINUTES_DEFAULT;
     private volatile DefragConfig defragConfig = DefragConfig.DEFAULT;
     private volatile boolean isImportMode;
+    private volatile boolean countsKeyMemory;
     private volatile EncodingConfig encodingLimits = EncodingConfig.DEFAULT;
 
     /// Redis's defaults: no limit, no eviction.
@@ -138,6 +139,16 @@ public final class KeyspaceConfig {
 
     public KeyspaceConfig setImportMode(boolean isImporting) {
         this.isImportMode = isImporting;
+        return this;
+    }
+
+    /// Whether `INFO keysizes` also shows the memory of collections: `key-memory-histograms`.
+    public boolean countsKeyMemory() {
+        return countsKeyMemory;
+    }
+
+    public KeyspaceConfig setCountsKeyMemory(boolean countsKeyMemory) {
+        this.countsKeyMemory = countsKeyMemory;
         return this;
     }
 

@@ -22,6 +22,7 @@ public final class KeyspaceDirectives {
     static final Setting<Integer> LFU_DECAY_TIME =
             ALL.number("lfu-decay-time", KeyspaceConfig.LFU_DECAY_MINUTES_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<Boolean> IMPORT_MODE = ALL.yesNo("import-mode", false);
+    static final Setting<Boolean> KEY_MEMORY_HISTOGRAMS = ALL.yesNo("key-memory-histograms", false);
     static final Setting<Boolean> ACTIVEDEFRAG = ALL.yesNo("activedefrag", DefragConfig.DEFAULT.isEnabled());
     static final Setting<Long> ACTIVE_DEFRAG_IGNORE_BYTES =
             ALL.byteSize("active-defrag-ignore-bytes", DefragConfig.DEFAULT.wastedBytesMin(), 1, Long.MAX_VALUE);
@@ -77,6 +78,23 @@ public final class KeyspaceDirectives {
         }
     }
 
+    /// Lets `key-memory-histograms` be switched off, but not on: the existing keys would be missing. Reverting a failed
+    /// CONFIG SET is allowed.
+    private record KeyMemorySwitch(KeyspaceConfig keyspace) implements Config.Applier<Boolean> {
+        @Override
+        public void apply(Boolean isOn) throws ConfigException {
+            if (isOn) {
+                throw new ConfigException(KEY_MEMORY_HISTOGRAMS.name(), "memory tracking cannot be enabled at runtime");
+            }
+            keyspace.setCountsKeyMemory(false);
+        }
+
+        @Override
+        public void undo(Boolean wasOn) {
+            keyspace.setCountsKeyMemory(wasOn);
+        }
+    }
+
     private KeyspaceDirectives() {}
 
     public static long maxmemoryBytes(Config config) {
@@ -87,6 +105,8 @@ public final class KeyspaceDirectives {
     public static KeyspaceConfig createLiveConfig(Config config) {
         var keyspaceConfig = new KeyspaceConfig(config.get(DATABASES), ServerConfig.dialect(config));
         config.subscribe(Values::of, values -> values.applyTo(keyspaceConfig)).applyTo(keyspaceConfig);
+        keyspaceConfig.setCountsKeyMemory(
+                config.subscribe(now -> now.get(KEY_MEMORY_HISTOGRAMS), new KeyMemorySwitch(keyspaceConfig)));
         return keyspaceConfig;
     }
 }

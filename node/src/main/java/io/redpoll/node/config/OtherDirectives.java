@@ -47,7 +47,6 @@ final class OtherDirectives {
         declareIgnoredYesNo("activerehashing", true);
         declareIgnoredText("hash-seed", "").immutable();
         declareIgnoredYesNo("jemalloc-bg-thread", true);
-        declareIgnoredYesNo("key-memory-histograms", false);
         // These slow down operations, so that Redis's tests can observe them.
         ALL.number("key-load-delay", 0, Integer.MIN_VALUE, INT_MAX)
                 .withoutEffect()

@@ -130,8 +130,11 @@ public final class DebugCommands implements Family {
                 mayScriptsRunDebug.set(!argument.is("0"));
                 call.reply().ok();
             }
-            case "pause-cron", "dict-resizing", "quicklist-packed-threshold", "set-skip-checksum-validation" ->
-                call.reply().ok();
+            case "keysizes-hist-assert",
+                    "pause-cron",
+                    "dict-resizing",
+                    "quicklist-packed-threshold",
+                    "set-skip-checksum-validation" -> call.reply().ok();
             case "log" -> {
                 LOG.log(Level.WARNING, "DEBUG LOG: {0}", argument.toString());
                 call.reply().ok();

@@ -19,6 +19,8 @@ final class DebugHelp {
             "    Counts keys and those that expire.",
             "HTSTATS-KEY <key>",
             "    Describes the hash table of a value.",
+            "KEYSIZES-HIST-ASSERT <0|1>",
+            "    Does nothing.",
             "LISTPACK <key>",
             "    Describes the listpack of a value.",
             "LOADAOF",

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.process.HeapBudget;
 import java.util.stream.LongStream;
@@ -35,6 +36,7 @@ final class Database {
     /// For each slot: a lower bound for the expiry times of its keys and of the fields of its hashes.
     final SlotLongs earliest;
 
+    final SizeCounts sizeCounts;
     final ExpiryAlarm expiryAlarm;
 
     Database(int number, ExpiryAlarm expiryAlarm) {
@@ -46,6 +48,7 @@ final class Database {
         volatileKeyCountsBySlot = new SlotCounts(isInHeap);
         hashesWithExpiringFieldsBySlot = new SlotCounts(isInHeap);
         earliest = new SlotLongs(isInHeap, ExpiryTime.NEVER);
+        sizeCounts = new SizeCounts(number >= KeyspaceConfig.DATABASES_DEFAULT);
     }
 
     long keyCount() {
@@ -105,6 +108,7 @@ final class Database {
         volatileKeyCountsBySlot.clear(mayUseHeap);
         hashesWithExpiringFieldsBySlot.clear(mayUseHeap);
         earliest.clear(mayUseHeap);
+        sizeCounts.clear();
     }
 
     /// Takes over the content of another database, which is empty afterwards. All slots of both are locked.
@@ -120,5 +124,6 @@ final class Database {
         volatileKeyCountsBySlot.swapWith(other.volatileKeyCountsBySlot);
         hashesWithExpiringFieldsBySlot.swapWith(other.hashesWithExpiringFieldsBySlot);
         earliest.swapWith(other.earliest);
+        sizeCounts.swapWith(other.sizeCounts);
     }
 }

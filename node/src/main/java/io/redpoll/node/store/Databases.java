@@ -2,6 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.platform.bytes.HashSlot;
+import java.util.BitSet;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -30,6 +31,8 @@ final class Databases {
     private final SlotLocks locks = new SlotLocks();
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
 
+    private final BitSet usedWriterNumbers = new BitSet();
+
     private volatile IntPredicate slotsExemptFromRemoval = slot -> false;
     private volatile Supplier<Runnable> longLockHoldListener = () -> () -> {};
 
@@ -48,6 +51,17 @@ final class Databases {
 
     ExpiryAlarm expiryAlarm() {
         return expiryAlarm;
+    }
+
+    /// Returns the lowest number that no other access has. It selects the access's row in [SizeCounts].
+    synchronized int acquireWriterNumber() {
+        int number = usedWriterNumbers.nextClearBit(0);
+        usedWriterNumbers.set(number);
+        return number;
+    }
+
+    synchronized void releaseWriterNumber(int number) {
+        usedWriterNumbers.clear(number);
     }
 
     /// The configured number of databases, whether they are in use or not.

@@ -76,9 +76,11 @@ final class FieldExpiry implements FieldNames {
         } while (position != 0);
         FieldTimes.setEarliestExpiryMs(headerAddress, earliestExpiryMs);
         members.compactIfSparse();
-        return FieldTimes.expiringFieldCount(headerAddress) > 0
+        long remainingRecordAddress = FieldTimes.expiringFieldCount(headerAddress) > 0
                 ? recordAddress
                 : table.convertEncoding(recordAddress, KIND_WITHOUT_EXPIRY, MemberTable.HEADER_BYTES);
+        table.recountSize(remainingRecordAddress);
+        return remainingRecordAddress;
     }
 
     private static long segmentAt(long headerAddress, long position) {

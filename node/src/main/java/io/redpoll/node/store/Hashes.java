@@ -504,5 +504,6 @@ public final class Hashes {
             currentRecord = 0;
             access.reportEvent(currentKey, Event.DEL);
         }
+        table.recountSize(currentRecord);
     }
 }

@@ -7,10 +7,10 @@ import io.redpoll.platform.bytes.Slice;
 ///
 /// ```
 ///   8   header    bits 0–3 type · 4–7 encoding · 8–10 options · 11 already in the snapshot
-///                 · 16–31 key length, low half · 32–39 value length if not LONG
+///                 · 12–22 size mark, see SizeCounter · 23–31 key length and 32–39 value length if not LONG
 ///                 · 40–63 time of last use in seconds, modulo 2²⁴
 ///  (8)  expiry    milliseconds since 1970, if EXPIRES
-///  (8)  lengths   32 bits key · 32 bits value, if LONG: a key above 65535 or a value above 255 bytes
+///  (8)  lengths   32 bits key · 32 bits value, if LONG: a key above 511 or a value above 255 bytes
 ///  (8)  capacity  bytes of the whole block, if SPARE: room for the value to grow
 ///       key
 ///       value
@@ -18,7 +18,7 @@ import io.redpoll.platform.bytes.Slice;
 ///
 /// So a key and a value of 16 bytes each need 40 bytes.
 final class KeyRecord {
-    static final int SHORT_KEY_LENGTH_MAX = 65535;
+    static final int SHORT_KEY_LENGTH_MAX = 511;
     static final int SHORT_VALUE_LENGTH_MAX = 255;
 
     static final long HAS_EXPIRY = 1 << 8;
@@ -30,6 +30,9 @@ final class KeyRecord {
     /// The current snapshot has this record already, or does not need it because the record is newer.
     private static final long IS_IN_SNAPSHOT = 1 << 11;
     private static final int HEADER_BYTES = 8;
+    private static final int SIZE_MARK_SHIFT = 12;
+    private static final long SIZE_MARK_MASK = 0x7ffL << SIZE_MARK_SHIFT;
+    private static final int KEY_LENGTH_SHIFT = 23;
     private static final int USAGE_MARK_SHIFT = 40;
     static final int USAGE_MARK_MASK = 0xff_ffff;
     private static final int SECONDS_PER_DAY = 24 * 3600;
@@ -96,7 +99,7 @@ final class KeyRecord {
     private static int keyLength(long recordAddress, long headerBits) {
         return (headerBits & HAS_LONG_LENGTHS) != 0
                 ? Memory.getInt(lengthsAddress(recordAddress, headerBits))
-                : (int) (headerBits >>> 16) & 0xffff;
+                : (int) (headerBits >>> KEY_LENGTH_SHIFT) & SHORT_KEY_LENGTH_MAX;
     }
 
     static int valueLength(long recordAddress) {
@@ -186,8 +189,7 @@ final class KeyRecord {
                 recordAddress,
                 kind
                         | layoutFlags
-                        | ((keyLength & 0xffffL) << 16)
-                        | (hasLongLengths ? 0 : ((long) valueLength << 32))
+                        | (hasLongLengths ? 0 : ((long) keyLength << KEY_LENGTH_SHIFT) | ((long) valueLength << 32))
                         | ((long) (usageMark & USAGE_MARK_MASK) << USAGE_MARK_SHIFT));
         if ((layoutFlags & HAS_EXPIRY) != 0) {
             Memory.putLong(writeAddress, expiresAtMs);
@@ -210,6 +212,15 @@ final class KeyRecord {
         } else {
             Memory.putByte(recordAddress + 4, (byte) length);
         }
+    }
+
+    /// The buckets in which the [SizeCounter] has counted a collection; 0 after [#writeMetadata].
+    static int sizeMark(long recordAddress) {
+        return (int) ((header(recordAddress) & SIZE_MARK_MASK) >>> SIZE_MARK_SHIFT);
+    }
+
+    static void setSizeMark(long recordAddress, int mark) {
+        Memory.putLong(recordAddress, (header(recordAddress) & ~SIZE_MARK_MASK) | ((long) mark << SIZE_MARK_SHIFT));
     }
 
     /// When the key was last used, in seconds modulo 2²⁴.

@@ -22,6 +22,7 @@ final class KeyTable {
     private final Databases databases;
     private final Reclaimer reclaimer;
     private final SlabCache cache;
+    private final SizeCounter sizeCounter;
     private final SegmentedHashTable segmentedTable;
     private final Slice keyViewForHashing = new Slice();
 
@@ -36,8 +37,9 @@ final class KeyTable {
     /// Passes records to a snapshot; created when it is first needed.
     private @Nullable RecordExporter exporter;
 
-    KeyTable(RecordAccess access, Databases databases, Reclaimer reclaimer, SlabCache cache) {
+    KeyTable(RecordAccess access, Databases databases, Reclaimer reclaimer, SlabCache cache, SizeCounter sizeCounter) {
         this.access = access;
+        this.sizeCounter = sizeCounter;
         this.databases = databases;
         this.cache = cache;
         this.segmentedTable = new SegmentedHashTable(
@@ -185,6 +187,7 @@ final class KeyTable {
         Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
         excludeFromSnapshot(recordAddress);
         selectedDatabase.keyCountsBySlot.add(foundSlot, 1);
+        sizeCounter.countCreated(selectedDatabase, kind, valueLength);
         updateHashesWithExpiringFields(0, Encoding.encodingOfKind(kind));
         if (expires) {
             selectedDatabase.volatileKeyCountsBySlot.add(foundSlot, 1);
@@ -199,6 +202,7 @@ final class KeyTable {
         int valueLength = KeyRecord.checkedLength(newLength);
         copyToSnapshotBeforeChange();
         reclaimer.freeValue(cache, recordAddress);
+        sizeCounter.countReplaced(selectedDatabase, recordAddress, kind, valueLength);
         int usageMark = KeyRecord.usageMark(recordAddress);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
@@ -248,6 +252,7 @@ final class KeyTable {
         }
         copyToSnapshotBeforeChange();
         if (fitsInPlace) {
+            countResizedString(recordAddress, valueLength);
             KeyRecord.setValueLength(recordAddress, valueLength);
             return recordAddress;
         }
@@ -272,6 +277,8 @@ final class KeyTable {
                 KeyRecord.expiresAt(recordAddress),
                 recordBytes,
                 KeyRecord.usageMark(recordAddress));
+        KeyRecord.setSizeMark(newRecordAddress, KeyRecord.sizeMark(recordAddress));
+        countResizedString(recordAddress, valueLength);
         Memory.copy(
                 KeyRecord.keyAddress(recordAddress),
                 KeyRecord.keyAddress(newRecordAddress),
@@ -279,6 +286,24 @@ final class KeyTable {
         excludeFromSnapshot(newRecordAddress);
         replaceBlock(recordAddress, newRecordAddress);
         return newRecordAddress;
+    }
+
+    private void countResizedString(long recordAddress, int valueLength) {
+        if (KeyRecord.isString(recordAddress)) {
+            sizeCounter.countReplaced(selectedDatabase, recordAddress, Type.STRING, valueLength);
+        }
+    }
+
+    /// Updates the histograms of sizes when a collection has its final content. Does nothing for the address 0.
+    void recountSize(long recordAddress) {
+        if (recordAddress != 0) {
+            sizeCounter.recountCollection(selectedDatabase, recordAddress);
+        }
+    }
+
+    /// See [Databases#acquireWriterNumber()].
+    int writerNumber() {
+        return sizeCounter.writerNumber();
     }
 
     /// A snapshot does not keep the spare capacity. So a replica or a restart may need room for a copy where this node
@@ -330,6 +355,8 @@ final class KeyTable {
                     KeyRecord.keyAddress(recordAddress),
                     KeyRecord.keyAddress(newRecordAddress),
                     keyLength + (long) valueLength);
+            KeyRecord.setSizeMark(newRecordAddress, KeyRecord.sizeMark(recordAddress));
+            recountSize(newRecordAddress);
             excludeFromSnapshot(newRecordAddress);
             replaceBlock(recordAddress, newRecordAddress);
         }
@@ -353,6 +380,7 @@ final class KeyTable {
         int count = Segment.count(foundSegment) - 1;
         Segment.setCount(foundSegment, count);
         selectedDatabase.keyCountsBySlot.add(foundSlot, -1);
+        sizeCounter.countRemoved(selectedDatabase, recordAddress);
         updateVolatileKeyCount(KeyRecord.expires(recordAddress), false);
         updateHashesWithExpiringFields(KeyRecord.encoding(recordAddress), 0);
         cache.free(recordAddress, KeyRecord.allocatedBytes(recordAddress));

@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
@@ -70,12 +69,7 @@ public final class Keys {
     ///     same size
     public long memoryUsageBytes(Slice key, long sampleCountMax) {
         long recordAddress = peekRecord(key);
-        return recordAddress == 0
-                ? -1
-                : SizeClass.roundUpToBlockBytes(KeyRecord.allocatedBytes(recordAddress))
-                        + Long.BYTES
-                        + ExternalValues.externalBytes(
-                                KeyRecord.kind(recordAddress), KeyRecord.valueAddress(recordAddress), sampleCountMax);
+        return recordAddress == 0 ? -1 : SizeCounter.memoryBytes(recordAddress, sampleCountMax);
     }
 
     /// An estimate of the work for a command that reads the whole value: the number of elements of a large collection,
@@ -192,6 +186,7 @@ public final class Keys {
                 KeyRecord.valueAddress(targetRecord),
                 KeyRecord.valueLength(sourceRecord));
         table.noteFieldExpiry(targetRecord);
+        table.recountSize(targetRecord);
         table.find(sourceKey);
         table.copyToSnapshotBeforeChange();
         table.removeKeepingValue();
@@ -249,6 +244,7 @@ public final class Keys {
                 table.createRecord(key, KeyRecord.kind(sourceRecord), length, KeyRecord.expiresAt(sourceRecord));
         Memory.copy(KeyRecord.valueAddress(sourceRecord), KeyRecord.valueAddress(targetRecord), length);
         table.noteFieldExpiry(targetRecord);
+        table.recountSize(targetRecord);
         access.selectDatabase(currentDatabase);
         table.find(key);
         table.removeKeepingValue();
@@ -271,6 +267,7 @@ public final class Keys {
         Memory.copy(valueAddress, KeyRecord.valueAddress(targetRecord), length);
         ExternalValues.copy(cache, kind, KeyRecord.valueAddress(targetRecord));
         table.noteFieldExpiry(targetRecord);
+        table.recountSize(targetRecord);
     }
 
     /// Returns an iterator over the elements of a key's value. Null if the value is a string, if there is no key, or if

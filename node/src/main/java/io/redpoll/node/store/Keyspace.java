@@ -69,6 +69,11 @@ public final class Keyspace {
         return databases.count();
     }
 
+    /// Whether a database has ever been used. If not, it has no keys.
+    public boolean isInUse(int database) {
+        return databases.getIfPresent(database) != null;
+    }
+
     /// Number of keys in a database, including expired ones that are not removed yet. It is a sum over slots that other
     /// threads may be changing; needs no lock.
     public long keyCount(int database) {
@@ -86,6 +91,15 @@ public final class Keyspace {
     public long tableBytes(int database) {
         var existingDatabase = databases.getIfPresent(database);
         return existingDatabase == null ? 0 : existingDatabase.tableBytes();
+    }
+
+    /// The number of keys in each bucket of a histogram, including expired ones that are not removed yet. Needs no
+    /// lock; a count may be off, and even negative, by the writes that run meanwhile.
+    public int[] sizeCounts(int database, SizeHistogram histogram) {
+        var existingDatabase = databases.getIfPresent(database);
+        return existingDatabase == null
+                ? new int[SizeHistogram.BUCKET_COUNT]
+                : existingDatabase.sizeCounts.countsOf(histogram);
     }
 
     /// Number of keys in a database that expire.
@@ -452,7 +466,9 @@ public final class Keyspace {
 
     void unregisterAccess(Access access) {
         changesWithoutOpenAccess.add(access.totalChangeCount());
-        openAccesses.remove(access);
+        if (openAccesses.remove(access)) {
+            databases.releaseWriterNumber(access.table().writerNumber());
+        }
     }
 
     /// Sets what to call when a snapshot or the defragmenter keeps a lock for long. Its result is run afterwards.

@@ -427,5 +427,6 @@ public final class Lists {
         } else if (hasShrunk && !isPacked()) {
             packIfShort();
         }
+        table.recountSize(currentRecord);
     }
 }

@@ -51,7 +51,8 @@ public abstract class RecordAccess {
         this.clock = clock;
         this.cache = cache;
         this.encodingLimits = config.encodingLimits();
-        this.table = new KeyTable(this, databases, reclaimer, cache);
+        this.table = new KeyTable(
+                this, databases, reclaimer, cache, new SizeCounter(config, databases.acquireWriterNumber()));
     }
 
     /// Called before every command: chooses the database and the time, and resets the counts of the previous command.

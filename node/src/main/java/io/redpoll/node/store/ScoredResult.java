@@ -119,6 +119,7 @@ public final class ScoredResult implements AutoCloseable {
             members.moveTo(writeRecord(recordAddress, key, SortedSets.SKIPLIST_KIND, ScoredTable.HEADER_BYTES));
             members.create(headerAddress);
         }
+        table.recountSize(table.find(key));
         access.reportChange(key, event);
         return count;
     }

@@ -97,7 +97,9 @@ public final class SetBuilder implements AutoCloseable {
         }
         if (count > 0) {
             storeMembers(key);
-            KeyRecord.setUsageMark(table.find(key), usageMark);
+            long recordAddress = table.find(key);
+            KeyRecord.setUsageMark(recordAddress, usageMark);
+            table.recountSize(recordAddress);
             access.reportChange(key, event);
         } else if (oldRecord != 0) {
             access.reportChange(key, Event.DEL);

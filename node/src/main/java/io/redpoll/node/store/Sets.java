@@ -281,5 +281,6 @@ public final class Sets {
             currentRecord = 0;
             access.reportEvent(currentKey, Event.DEL);
         }
+        table.recountSize(currentRecord);
     }
 }

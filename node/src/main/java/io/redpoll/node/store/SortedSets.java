@@ -350,5 +350,6 @@ public final class SortedSets {
             }
             access.reportEvent(currentKey, Event.DEL);
         }
+        table.recountSize(currentRecordAddress);
     }
 }

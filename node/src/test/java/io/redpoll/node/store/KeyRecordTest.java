@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyRecordTest {
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 65_535, 65_536})
+    @ValueSource(ints = {0, 1, 511, 512, 65_535, 65_536})
     void keysWhoseLengthsDifferBy65536AreDistinct(int length) {
         try (var arena = Arena.ofConfined()) {
             long record = arena.allocate(200_000).address();
@@ -17,6 +17,7 @@ class KeyRecordTest {
             KeyRecord.writeMetadata(record, 0, KeyRecord.layoutFlagsFor(length, 0, false, false), length, 0, 0, 0, 0);
 
             assertTrue(KeyRecord.keyEquals(record, zeros, length));
+            assertFalse(KeyRecord.keyEquals(record, zeros, length + 512));
             assertFalse(KeyRecord.keyEquals(record, zeros, length + 65_536));
         }
     }
