@@ -35,7 +35,7 @@ final class NotificationObserver implements KeyspaceObserver {
     @Override
     public void onEvent(int database, Slice key, Event event) {
         if (isActive()) {
-            eventPublisher.publishEvent(database, key, event, /* isWorkAnnounced= */ !isBlockingCommand);
+            eventPublisher.publishEvent(database, key, event, /* isMatchingCostDeclared= */ !isBlockingCommand);
         }
     }
 
@@ -54,7 +54,7 @@ final class NotificationObserver implements KeyspaceObserver {
 
     private void publishRemoval(int database, Slice key, Event event) {
         if (isActive()) {
-            eventPublisher.publishEvent(database, key, event, /* isWorkAnnounced= */ false);
+            eventPublisher.publishEvent(database, key, event, /* isMatchingCostDeclared= */ false);
         }
     }
 

@@ -243,7 +243,7 @@ public final class SlotCommands implements Family {
         boolean hasTimeout = call.count() == nextArgumentIndex + 2
                 && call.at(nextArgumentIndex).is("TIMEOUT");
         if (hasTimeout) {
-            long ignoredTimeoutMs = call.longAt(nextArgumentIndex + 1);
+            long _ = call.longAt(nextArgumentIndex + 1);
         } else if (call.count() != nextArgumentIndex) {
             throw invalidSetslotError();
         }

@@ -273,7 +273,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Called before the command uses a database that it names.
     ///
-    /// @param database in the range of `databases`
+    /// @param database the number of a database that exists
     /// @throws CommandException if clients have used as many databases as the memory limit allows
     public void requireRoomForDatabase(int database) {
         if (!isReplicatedOrReplayed() && !dataAccess().tryUseDatabase(database)) {

@@ -74,7 +74,7 @@ class AuditLogTest {
             log = new AuditLog(pipe, Clock.SYSTEM);
             long before = HeapBudget.LOGS.usedBytes();
             for (int i = 0; i < 20_000; i++) {
-                log.logLogin(session, "u".repeat(500), /* isAdmitted= */ true);
+                log.logLogin(session, "u".repeat(500), /* isSuccessful= */ true);
             }
             assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.HEAP_BYTES_MAX);
         }
@@ -89,11 +89,11 @@ class AuditLogTest {
             log = new AuditLog(pipe, Clock.SYSTEM);
         }
         try (var errors = new LogWatch()) {
-            log.logLogin(session, "first", /* isAdmitted= */ true);
+            log.logLogin(session, "first", /* isSuccessful= */ true);
             Await.until("the write fails", () -> errors.text().contains("Cannot write the audit log"));
         }
         try (var reader = Files.newInputStream(pipe)) {
-            log.logLogin(session, "second", /* isAdmitted= */ true);
+            log.logLogin(session, "second", /* isSuccessful= */ true);
             log.close();
 
             assertLinesMatch(
@@ -115,7 +115,7 @@ class AuditLogTest {
         var file = directory.resolve("audit.json");
         try (var log = new AuditLog(file, Clock.SYSTEM)) {
             for (int i = 0; i < 2_000; i++) {
-                log.logLogin(session, "u".repeat(500), /* isAdmitted= */ false);
+                log.logLogin(session, "u".repeat(500), /* isSuccessful= */ false);
             }
         }
 
