@@ -121,7 +121,7 @@ public final class ExpiryCommands implements Family {
     /// Replies with the seconds, rounded; -1 if the key does not expire, -2 if there is none.
     void ttl(Call call) {
         long expiresAtMs = call.keys().expiresAt(call.at(1));
-        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : roundedSeconds(Math.max(0, expiresAtMs - call.nowMs())));
+        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : roundedSeconds(remainingMs(call, expiresAtMs)));
     }
 
     final Command pttl = reads("pttl key", FAST)
@@ -133,7 +133,12 @@ public final class ExpiryCommands implements Family {
     /// Replies with the milliseconds; -1 if the key does not expire, -2 if there is none.
     void pttl(Call call) {
         long expiresAtMs = call.keys().expiresAt(call.at(1));
-        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : Math.max(0, expiresAtMs - call.nowMs()));
+        call.reply().integer(expiresAtMs < 0 ? expiresAtMs : remainingMs(call, expiresAtMs));
+    }
+
+    /// The time to live; 0 for an expired key, which an import source still sees.
+    private static long remainingMs(Call call, long expiresAtMs) {
+        return Math.max(0, expiresAtMs - call.nowOrWallClockMs());
     }
 
     final Command expiretime = reads("expiretime key", FAST)

@@ -176,7 +176,7 @@ public final class HashExpiryCommands implements Family {
 
     /// Replies with an array: for each field the seconds, rounded up; -1 if it does not expire, -2 if there is none.
     void httl(Call call) {
-        replyExpiryTimes(call, call.nowMs(), 1000);
+        replyExpiryTimes(call, call.nowOrWallClockMs(), 1000);
     }
 
     final Command hpttl = reads("hpttl key" + FIELDS_SYNTAX, FAST)
@@ -187,7 +187,7 @@ public final class HashExpiryCommands implements Family {
 
     /// Like [#httl(Call)], in milliseconds.
     void hpttl(Call call) {
-        replyExpiryTimes(call, call.nowMs(), 1);
+        replyExpiryTimes(call, call.nowOrWallClockMs(), 1);
     }
 
     final Command hexpiretime = reads("hexpiretime key" + FIELDS_SYNTAX, FAST)
@@ -217,7 +217,8 @@ public final class HashExpiryCommands implements Family {
         call.reply().array(call.count() - firstFieldIndex);
         for (int i = firstFieldIndex; i < call.count(); i++) {
             long expiresAtMs = hash.expiresAt(call.at(i));
-            call.reply().integer(expiresAtMs < 0 ? expiresAtMs : (expiresAtMs - originMs + unitMs - 1) / unitMs);
+            call.reply()
+                    .integer(expiresAtMs < 0 ? expiresAtMs : Math.ceilDiv(Math.max(0, expiresAtMs - originMs), unitMs));
         }
     }
 

@@ -82,7 +82,7 @@ public final class StreamCommands implements Family {
                 return;
             }
         }
-        id = isAutoId ? generateNextId(stream, call.nowMs()) : resolveIdAfterLast(stream, id, isAutoSequence);
+        id = isAutoId ? generateNextId(stream, stream.nowMs()) : resolveIdAfterLast(stream, id, isAutoSequence);
         if (!Streams.isEntrySizeAllowed(call::at, idIndex + 1, pairCount)) {
             throw CommandException.ELEMENTS_TOO_LARGE;
         }

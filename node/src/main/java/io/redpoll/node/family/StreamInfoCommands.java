@@ -251,9 +251,10 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("pending");
             reply.integer(consumer.pendingCount());
             reply.bulk("idle");
-            reply.integer(Math.max(0, call.nowMs() - consumer.seenTimeMs()));
+            reply.integer(Math.max(0, call.nowOrWallClockMs() - consumer.seenTimeMs()));
             reply.bulk("inactive");
-            reply.integer(consumer.activeTimeMs() < 0 ? -1 : Math.max(0, call.nowMs() - consumer.activeTimeMs()));
+            reply.integer(
+                    consumer.activeTimeMs() < 0 ? -1 : Math.max(0, call.nowOrWallClockMs() - consumer.activeTimeMs()));
         }
     }
 

@@ -70,7 +70,7 @@ public final class StreamPendingCommands implements Family {
             var pending = consumer == null
                     ? stream.groups().pendingFrom(group, startId)
                     : stream.groups().pendingFrom(consumer, startId);
-            long nowMs = call.nowMs();
+            long nowMs = call.nowOrWallClockMs();
             int replyStartIndex = call.reply().size();
             int repliedCount = 0;
             for (long visitedCount = 1;

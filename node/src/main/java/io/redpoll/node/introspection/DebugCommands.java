@@ -293,7 +293,7 @@ public final class DebugCommands implements Family {
                 call.session().db(),
                 key,
                 Access.BEFORE_ANY_EXPIRY,
-                access -> DebugObject.describe(access, key, call.nowMs()));
+                access -> DebugObject.describe(access, key, call.nowOrWallClockMs()));
     }
 
     private void requireEncoding(Call call, Slice key, List<String> encodings, String errorMessage) {

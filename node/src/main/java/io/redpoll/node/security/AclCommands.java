@@ -272,7 +272,7 @@ public final class AclCommands implements Family {
         reply.bulk("username");
         reply.bulk(latin1Bytes(entry.userName()));
         reply.bulk("age-seconds");
-        reply.real((call.nowMs() - entry.createdAtMs()) / 1000.0);
+        reply.real((call.nowOrWallClockMs() - entry.createdAtMs()) / 1000.0);
         reply.bulk("client-info");
         reply.bulk(latin1Bytes(entry.clientInfo()));
         reply.bulk("entry-id");

@@ -70,6 +70,33 @@ class ImportModeTest {
     }
 
     @Test
+    void timesToLiveCountFromNow() throws IOException {
+        source.ask("SET key value EX 1000");
+        source.ask("HSETEX hash EX 1000 FIELDS 1 field value");
+        assertMatches(":(1000|9..)", source.ask("TTL key"));
+        assertMatches(":(1000|9..)...", source.ask("PTTL key"));
+        assertMatches(".:(1000|9..).", source.ask("HTTL hash FIELDS 1 field"));
+        assertMatches(".:(1000|9..)....", source.ask("HPTTL hash FIELDS 1 field"));
+    }
+
+    @Test
+    void expiredKeysAndFieldsHaveNoTimeLeft() throws IOException {
+        source.ask("SET key value PXAT 1");
+        source.ask("HSETEX hash PXAT 1 FIELDS 1 field value");
+        assertEquals(":0", source.ask("TTL key"));
+        assertEquals("[:0]", source.ask("HPTTL hash FIELDS 1 field"));
+    }
+
+    @Test
+    void streamIdsComeFromTheClock() throws IOException {
+        assertMatches(".\\d{13}-0", source.ask("XADD stream * a 1"));
+    }
+
+    private static void assertMatches(String pattern, String reply) {
+        assertTrue(reply.matches(pattern), reply);
+    }
+
+    @Test
     void expiredKeysAreDeletedWhenTheModeEnds() throws IOException {
         source.ask("SET key value PXAT 1");
         assertEquals(":1", other.ask("DBSIZE"));
