@@ -300,6 +300,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         int completedCount = 0;
         commandTimer.beginBatch();
         batchStartedAtNs = commandTimer.measurementStartNs();
+        turnLimit.beginBatch(batchStartedAtNs);
         try {
             while (completedCount < count
                     && mayContinueBatch(session, completedCount)

@@ -52,9 +52,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// How much of a request is parsed before its arguments are charged. A held-back one is complete.
     private static final int UNACCOUNTED_PARSE_BYTES_MAX = 128 * 1024;
 
-    /// How long the requests of one client are run before the event loop serves its other clients.
-    private static final long TIME_SLICE_NS = TimeUnit.MICROSECONDS.toNanos(250);
-
     /// How long a client that has closed its half of the connection may wait for a command, or leave replies unread.
     /// It has probably left then: only a reply can tell.
     private static final long HALF_CLOSED_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
@@ -116,11 +113,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Whether the rest of its requests waits until the event loop has served its other clients.
     private boolean hasYieldedToOtherClients;
 
-    /// Whether the time slice that began at `timeSliceBeganNs` continues with the next bytes. With TLS, one
+    /// Whether [#timeSlice] continues with the next bytes. With TLS, one
     /// socket read can deliver thousands of records.
     private boolean isTimeSliceRunning;
 
-    private long timeSliceBeganNs;
+    private final TimeSlice timeSlice = new TimeSlice();
 
     /// Whether the client has closed its half of the connection. Its last requests still run.
     private volatile boolean isHalfClosed;
@@ -425,8 +422,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         long nowNs = clock.nowNs();
         session.info().markActive(nowNs);
         if (!isTimeSliceRunning) {
-            timeSliceBeganNs = nowNs;
-        } else if (nowNs - timeSliceBeganNs > TIME_SLICE_NS) {
+            timeSlice.begin(nowNs, buffer.readableBytes());
+        } else if (!timeSlice.tryContinue(nowNs, buffer.readableBytes())) {
             yieldToOtherClients();
         }
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
@@ -475,7 +472,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                     break;
                 }
             }
-            if (buffer.isReadable() && clock.nowNs() - timeSliceBeganNs > TIME_SLICE_NS) {
+            if (buffer.isReadable() && timeSlice.shouldInterrupt(clock.nowNs())) {
                 yieldToOtherClients();
             }
         }

@@ -16,7 +16,9 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.time.ThreadCpuMeter;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -75,6 +77,17 @@ class TurnLimitTest {
         assertTrue(flood.getLast().session.isWaiting());
     }
 
+    @Test
+    void pausesOfTheThreadDoNotDeferFastCommands() {
+        dispatch.commands(CommandTable.of(new Reports()));
+        var client = client(dispatch.dispatcher());
+
+        for (int i = 0; i < 10; i++) {
+            client.ask("PAUSEDREPORT");
+            assertFalse(client.session.isWaiting());
+        }
+    }
+
     private ManualLoop.Client client(Dispatcher dispatcher) {
         var client = loop.client(dispatcher);
         client.allowWorkers();
@@ -106,11 +119,21 @@ class TurnLimitTest {
         }
 
         void longReport(Call call) {
-            long beganNs = System.nanoTime();
-            while (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(10)) {
+            var cpuMeter = new ThreadCpuMeter();
+            cpuMeter.restart();
+            while (cpuMeter.usedNs() < TimeUnit.MILLISECONDS.toNanos(10)) {
                 Thread.onSpinWait();
             }
             call.reply().ok();
         }
+
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command pausedReport = runs("pausedreport", Flag.FAST)
+                .does("Is fast, but its thread is paused for 10 ms.")
+                .since("1.0.0", "O(1)")
+                .by(call -> {
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+                    call.reply().ok();
+                });
     }
 }

@@ -24,6 +24,7 @@ import io.redpoll.node.session.Session;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.session.User;
 import io.redpoll.node.session.Waiting;
+import io.redpoll.platform.time.ThreadCpuMeter;
 import io.redpoll.proto.resp.Requests;
 import java.nio.charset.StandardCharsets;
 import java.security.NoSuchAlgorithmException;
@@ -42,6 +43,8 @@ class ClientConnectionTest {
 
     private long elapsedNs;
     private long commandNs;
+    private long commandCpuNs;
+    private int batchRequestsMax = Integer.MAX_VALUE;
     private static final Waiting BLOCKED = new Waiting() {
         @Override
         public void cancel() {}
@@ -74,6 +77,11 @@ class ClientConnectionTest {
             }
             ran.add(session);
             elapsedNs += commandNs;
+            var cpuMeter = new ThreadCpuMeter();
+            cpuMeter.restart();
+            while (cpuMeter.usedNs() < commandCpuNs) {
+                Thread.onSpinWait();
+            }
             if (skippedBytes > 0) {
                 session.reply().reserve(skippedBytes);
                 session.reply().ok();
@@ -81,7 +89,7 @@ class ClientConnectionTest {
             if (closesInCommand) {
                 session.connection().close();
             }
-            return requests.count();
+            return Math.min(requests.count(), batchRequestsMax);
         }
 
         @Override
@@ -188,6 +196,37 @@ class ClientConnectionTest {
         channel.advanceTimeBy(1, TimeUnit.MILLISECONDS);
         channel.runPendingTasks();
         assertEquals(2, ran.size());
+    }
+
+    @Test
+    void smallPipelineRunsInOnePieceHoweverLongTheThreadIsPaused() {
+        assertEquals(5, requestsRunInFirstTurn(5));
+    }
+
+    @Test
+    void largePipelineYieldsToOtherClients() {
+        assertEquals(1, requestsRunInFirstTurn(5_000));
+    }
+
+    @Test
+    void smallPipelineOfSlowCommandsYieldsToOtherClients() {
+        commandCpuNs = TimeUnit.MILLISECONDS.toNanos(6);
+
+        assertEquals(2, requestsRunInFirstTurn(5));
+    }
+
+    /// Sends a pipeline in which each request takes a second by the clock.
+    private int requestsRunInFirstTurn(int requestCount) {
+        var channel = connect(ServerLimits.DEFAULT);
+        channel.freezeTime();
+        commandNs = TimeUnit.SECONDS.toNanos(1);
+        batchRequestsMax = 1;
+        channel.pipeline()
+                .fireChannelRead(Unpooled.directBuffer()
+                        .writeBytes("PING\r\n".repeat(requestCount).getBytes(StandardCharsets.US_ASCII)));
+        int runCount = ran.size();
+        channel.close();
+        return runCount;
     }
 
     @Test
