@@ -4,6 +4,7 @@ import io.redpoll.node.cluster.ClusterCommands;
 import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.config.ArrayConfig;
 import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.RenamedCommands;
@@ -69,6 +70,7 @@ final class NodeCommands {
         var commandFamilies = new ArrayList<>(DataFamilies.createAll(
                 keyspace::databaseCount,
                 storageParts.keyspaceConfig,
+                () -> ArrayConfig.of(config),
                 () -> BloomConfig.of(config),
                 clientParts.clientLimits::argumentBytesMax,
                 state::isClusterEnabled));

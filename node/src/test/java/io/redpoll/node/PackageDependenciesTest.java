@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class PackageDependenciesTest {
     private static final List<List<String>> LINES = List.of(
             List.of("metrics"),
-            List.of("config", "memory"),
+            List.of("config", "memory", "regex"),
             List.of("module"),
             List.of("bloom"),
             List.of("store", "journal"),
@@ -112,7 +112,7 @@ class PackageDependenciesTest {
 
     @Test
     void thePackagesOfTheStoreFormLayers() {
-        var lowestFirst = List.of("store.listpack", "store.tree", "store.stream", "store");
+        var lowestFirst = List.of("store.listpack", "store.tree", "store.array", "store.stream", "store");
         for (int lower = 0; lower < lowestFirst.size(); lower++) {
             for (var higher : lowestFirst.subList(lower + 1, lowestFirst.size())) {
                 noClasses()

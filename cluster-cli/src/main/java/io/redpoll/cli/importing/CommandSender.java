@@ -10,6 +10,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.config.ArrayConfig;
 import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.RdbVersion;
@@ -99,6 +100,7 @@ final class CommandSender {
         var families = DataFamilies.createAll(
                 () -> KeyspaceConfig.DATABASES_DEFAULT,
                 new KeyspaceConfig(),
+                () -> ArrayConfig.DEFAULTS,
                 () -> BloomConfig.DEFAULTS,
                 () -> Slice.VALUE_BYTES_MAX,
                 () -> false);

@@ -1,11 +1,13 @@
 package io.redpoll.node.bloom;
 
+import io.redpoll.node.memory.BlockMover;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.node.module.CommandOutput;
 import io.redpoll.node.module.ModuleDataException;
 import io.redpoll.node.module.ModuleInput;
 import io.redpoll.node.module.ModuleOutput;
 import io.redpoll.node.module.ModuleType;
+import io.redpoll.node.module.RdbFormat;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
@@ -21,6 +23,8 @@ import java.util.function.LongBinaryOperator;
 public final class BloomFilterType implements ModuleType {
     public static final BloomFilterType INSTANCE = new BloomFilterType();
 
+    private static final RdbFormat RDB_FORMAT = new RdbFormat.Module(4);
+
     private BloomFilterType() {}
 
     @Override
@@ -34,8 +38,13 @@ public final class BloomFilterType implements ModuleType {
     }
 
     @Override
-    public int encodingVersion() {
-        return 4;
+    public String encodingName() {
+        return "raw";
+    }
+
+    @Override
+    public RdbFormat rdbFormat() {
+        return RDB_FORMAT;
     }
 
     @Override
@@ -65,7 +74,11 @@ public final class BloomFilterType implements ModuleType {
     }
 
     @Override
-    public long moveBlocks(LongBinaryOperator mover, long rootAddress) {
+    public DefragStep defrag(SlabCache cache, BlockMover mover, long rootAddress, long position) {
+        return new DefragStep(moveBlocks(mover::moveIfEvacuating, rootAddress), 0);
+    }
+
+    private static long moveBlocks(LongBinaryOperator mover, long rootAddress) {
         var filter = new BloomFilter(rootAddress);
         filter.relocateBlocks(mover);
         return filter.headerAddress();

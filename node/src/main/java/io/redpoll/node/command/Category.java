@@ -12,6 +12,7 @@ public enum Category {
     LIST,
     HASH,
     STRING,
+    ARRAY,
     BITMAP,
     HYPERLOGLOG,
     GEO,

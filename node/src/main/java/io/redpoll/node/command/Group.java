@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A chapter of the command reference, as COMMAND DOCS names it, with the ACL category that all its commands share.
 public enum Group {
+    ARRAY(Category.ARRAY),
     BITMAP(Category.BITMAP),
     CLUSTER,
     CONNECTION(Category.CONNECTION),

@@ -8,6 +8,9 @@ public enum Behavior {
 
     // Hashes, lists, sets and sorted sets
 
+    // Arrays
+    ALL_EVENTS_FLAG_NEEDS_ARRAYS,
+
     // Streams
 
     // Transactions, scripts and functions

@@ -12,6 +12,7 @@ public enum EventClass {
     EVICTED('e', 1 << 7),
     STREAM('t', 1 << 8),
     MODULE('d', 1 << 9),
+    ARRAY('a', 1 << 24),
     NEW_KEY('n', 1 << 10),
 
     /// New in Redis 8.
@@ -45,7 +46,7 @@ public enum EventClass {
 
     /// Whether `A` includes it.
     public boolean isIncludedInAllEventsFlag() {
-        return bitMask <= LAST_BIT_OF_ALL_EVENTS_FLAG;
+        return bitMask <= LAST_BIT_OF_ALL_EVENTS_FLAG || this == ARRAY;
     }
 
     /// Its bit in a set of classes.

@@ -18,6 +18,11 @@ public record EventClasses(int enabledClassBits) {
         return has(eventClass) && (has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT));
     }
 
+    /// Shortens a result of [#toString()] as servers without arrays do, which show `A` even if `a` is missing.
+    public static String abbreviateWithoutArrays(String letters) {
+        return letters.replace("g$lshzxetd", "A");
+    }
+
     static SettingType<EventClasses> settingType() {
         return SettingType.of(EventClasses::parse, EventClasses::toString);
     }

@@ -58,6 +58,7 @@ public final class NodeDirectives {
             TlsDirectives.ALL,
             KeyspaceDirectives.ALL,
             EncodingConfig.ALL,
+            ArrayConfig.ALL,
             BloomConfig.ALL,
             PubSubConfig.ALL,
             MonitoringConfig.ALL,

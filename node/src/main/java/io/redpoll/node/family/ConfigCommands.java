@@ -14,9 +14,11 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.Config.Assignment;
 import io.redpoll.node.config.ConfigException;
+import io.redpoll.node.config.EventClasses;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import java.io.IOException;
@@ -70,6 +72,10 @@ public final class ConfigCommands implements Family {
         var matchingSettings = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
         for (int i = 2; i < call.count(); i++) {
             nodeConfig.collectMatching(call.at(i), matchingSettings);
+        }
+        if (!call.dialect().has(Behavior.ALL_EVENTS_FLAG_NEEDS_ARRAYS)) {
+            matchingSettings.computeIfPresent(
+                    "notify-keyspace-events", (_, letters) -> EventClasses.abbreviateWithoutArrays(letters));
         }
         call.reply().map(matchingSettings.size());
         matchingSettings.forEach((name, value) -> {

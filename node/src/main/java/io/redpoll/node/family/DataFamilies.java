@@ -1,6 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Family;
+import io.redpoll.node.config.ArrayConfig;
 import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import java.util.List;
@@ -20,6 +21,7 @@ public final class DataFamilies {
     public static List<Family> createAll(
             IntSupplier databaseCount,
             KeyspaceConfig config,
+            Supplier<ArrayConfig> arrayConfig,
             Supplier<BloomConfig> bloomDefaults,
             LongSupplier argumentBytesMax,
             BooleanSupplier isClusterEnabled) {
@@ -53,6 +55,9 @@ public final class DataFamilies {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new StreamInfoCommands(),
+                new ArrayCommands(arrayConfig),
+                new ArrayInsertCommands(arrayConfig),
+                new ArraySearchCommands(),
                 new BloomFilterCommands(bloomDefaults));
     }
 }

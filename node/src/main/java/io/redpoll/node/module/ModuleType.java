@@ -1,7 +1,7 @@
 package io.redpoll.node.module;
 
+import io.redpoll.node.memory.BlockMover;
 import io.redpoll.node.memory.SlabCache;
-import java.util.function.LongBinaryOperator;
 
 /// A data type whose values the store treats as opaque: everything that the node needs, apart from the commands. No
 /// method has a default, because a forgotten one would leak memory or lose data.
@@ -9,19 +9,27 @@ import java.util.function.LongBinaryOperator;
 /// A value consists of blocks of the slab. Its key's record holds only the address of one of them, the *root*.
 /// Implementations have no state; the caller has locked the slot, or owns the value.
 public interface ModuleType {
+    /// The result of [#defrag].
+    ///
+    /// @param nextPosition where the next step continues; 0 at the end
+    record DefragStep(long rootAddress, long nextPosition) {}
+
     /// The number in the records, from 7 to 15. It is never written to a file.
     int typeCode();
 
-    /// Redis's name, for TYPE, SCAN and RDB files: nine letters, digits, `-` or `_`.
+    /// Redis's name, for TYPE, SCAN and the files of modules, where it is nine letters, digits, `-` or `_`.
     String name();
 
-    /// The version of Redis's encoding that [#saveToRdb] writes and [#loadFromRdb] reads, from 0 to 1023.
-    int encodingVersion();
+    /// Redis's name for OBJECT ENCODING.
+    String encodingName();
 
-    /// About how many blocks there are to free.
+    /// The format that [#saveToRdb] writes and [#loadFromRdb] reads.
+    RdbFormat rdbFormat();
+
+    /// About how many blocks there are to free, or elements to visit if these are more.
     long allocatedBlockCount(long rootAddress);
 
-    /// The memory of all blocks, as the allocator rounds it.
+    /// The memory of all blocks, as the allocator rounds it. May be estimated if there are very many.
     long memoryBytes(long rootAddress);
 
     /// Frees all blocks.
@@ -30,10 +38,10 @@ public interface ModuleType {
     /// Makes a deep copy, and returns its root.
     long copy(SlabCache cache, long rootAddress);
 
-    /// Moves all blocks, for defragmentation, and returns the new root.
+    /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, for defragmentation. The value may change between two steps.
     ///
-    /// @param blockMover takes the address and the size of a block, and returns its new address
-    long moveBlocks(LongBinaryOperator blockMover, long rootAddress);
+    /// @param position returned by the previous step; 0 at first
+    DefragStep defrag(SlabCache cache, BlockMover mover, long rootAddress, long position);
 
     /// Writes the value for RDB files, DUMP and digests. Equal values must give equal output.
     void saveToRdb(long rootAddress, ModuleOutput out);

@@ -1,4 +1,4 @@
-/// The extension point for the data types that Redis has in modules. Here, they are built in.
+/// The extension point for data types, such as those that Redis has in modules. Here, they are built in.
 @NullMarked
 package io.redpoll.node.module;
 

@@ -5,7 +5,7 @@ import io.redpoll.node.module.ModuleDataException;
 import io.redpoll.node.module.ModuleInput;
 import io.redpoll.node.module.ModuleOutput;
 import io.redpoll.node.module.ModuleType;
-import io.redpoll.platform.bytes.Slice;
+import io.redpoll.node.module.RdbFormat;
 
 /// A value of a [ModuleType] in RDB data, which has passed the type's check. Valid during the call of an [RdbSink].
 public final class RdbModuleValue {
@@ -15,7 +15,7 @@ public final class RdbModuleValue {
     private final long startPosition;
     private final long memoryBytes;
 
-    /// Reads the items after the id.
+    /// Reads the items after the type's number or id.
     ///
     /// @param stringBuffer holds the current string
     RdbModuleValue(ModuleType type, RdbReader reader, RdbString stringBuffer) throws RdbException {
@@ -24,12 +24,19 @@ public final class RdbModuleValue {
         this.stringBuffer = stringBuffer;
         startPosition = reader.position();
         try {
-            memoryBytes = type.validateAndMeasureBytes(new Items());
+            memoryBytes = type.validateAndMeasureBytes(newItemReader());
         } catch (ModuleDataException e) {
-            throw invalidValueError(e);
+            throw invalidValueError(type, e);
         }
-        if (reader.readCount() != RdbModules.OPCODE_END) {
-            throw new RdbException(RdbModules.CORRUPT_DATA_MESSAGE);
+        readEnd();
+    }
+
+    /// Skips the items of a type with an [RDB number of its own][RdbFormat.Core], without decompressing any.
+    static void skipCoreValue(ModuleType type, RdbReader reader, RdbString stringBuffer) throws RdbException {
+        try {
+            type.validateAndMeasureBytes(RdbItemReader.skippingStrings(type.rdbFormat(), reader, stringBuffer));
+        } catch (ModuleDataException e) {
+            throw invalidValueError(type, e);
         }
     }
 
@@ -46,17 +53,25 @@ public final class RdbModuleValue {
     long loadAndReturnRootAddress(SlabCache cache) throws RdbException {
         reader.seek(startPosition);
         try {
-            long rootAddress = type.loadFromRdb(new Items(), cache);
-            reader.readCount();
+            long rootAddress = type.loadFromRdb(newItemReader(), cache);
+            readEnd();
             return rootAddress;
         } catch (ModuleDataException e) {
-            throw invalidValueError(e);
+            throw invalidValueError(type, e);
         }
     }
 
-    /// Passes on all items.
+    /// Passes on all items, in a form that is the same for equal values.
     void writeTo(ModuleOutput out) throws RdbException {
         reader.seek(startPosition);
+        if (type.rdbFormat() instanceof RdbFormat.Core core) {
+            try {
+                core.normalizer().normalize(newItemReader(), out);
+                return;
+            } catch (ModuleDataException e) {
+                throw invalidValueError(type, e);
+            }
+        }
         for (long opcode = reader.readCount(); opcode != RdbModules.OPCODE_END; opcode = reader.readCount()) {
             switch ((int) opcode) {
                 case RdbModules.OPCODE_UNSIGNED -> out.writeUnsigned(reader.readLength());
@@ -66,39 +81,18 @@ public final class RdbModuleValue {
         }
     }
 
-    private RdbException invalidValueError(ModuleDataException cause) {
-        return new RdbException("a value of the module type '" + type.name() + "' is invalid: " + cause.getMessage());
+    private ModuleInput newItemReader() {
+        return new RdbItemReader(type.rdbFormat(), reader, stringBuffer);
     }
 
-    private interface Item<T> {
-        T read() throws RdbException;
+    private void readEnd() throws RdbException {
+        if (type.rdbFormat() instanceof RdbFormat.Module && reader.readCount() != RdbModules.OPCODE_END) {
+            throw new RdbException(RdbModules.CORRUPT_DATA_MESSAGE);
+        }
     }
 
-    private final class Items implements ModuleInput {
-        @Override
-        public long readUnsigned() throws ModuleDataException {
-            return readItem(RdbModules.OPCODE_UNSIGNED, reader::readLength);
-        }
-
-        @Override
-        public double readDouble() throws ModuleDataException {
-            return Double.longBitsToDouble(readItem(RdbModules.OPCODE_DOUBLE, reader::readLongLE));
-        }
-
-        @Override
-        public Slice readString() throws ModuleDataException {
-            return readItem(RdbModules.OPCODE_STRING, () -> reader.readString(stringBuffer));
-        }
-
-        private <T> T readItem(int expectedOpcode, Item<T> itemReader) throws ModuleDataException {
-            try {
-                if (reader.readCount() != expectedOpcode) {
-                    throw new ModuleDataException("an item is missing, or has another kind");
-                }
-                return itemReader.read();
-            } catch (RdbException e) {
-                throw new ModuleDataException(String.valueOf(e.getMessage()));
-            }
-        }
+    private static RdbException invalidValueError(ModuleType type, ModuleDataException cause) {
+        var kind = type.rdbFormat() instanceof RdbFormat.Module ? "module type" : "type";
+        return new RdbException("a value of the " + kind + " '" + type.name() + "' is invalid: " + cause.getMessage());
     }
 }

@@ -2,8 +2,10 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.module.ModuleOutput;
 import io.redpoll.node.module.ModuleType;
+import io.redpoll.node.module.RdbFormat;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The format of the data of modules (Redis's module.c).
@@ -11,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// ```
 /// id: 9 characters of 6 bits, 10 bits for the version · for each item: its kind, its content · END
 /// ```
+///
+/// A type with an [RDB number of its own][RdbFormat.Core] has only the contents of the items.
 final class RdbModules {
     static final int OPCODE_END = 0;
     static final int OPCODE_SIGNED = 1;
@@ -28,13 +32,13 @@ final class RdbModules {
 
     private RdbModules() {}
 
-    static long typeId(ModuleType type) {
+    private static long typeId(ModuleType type, int encodingVersion) {
         long moduleTypeId = 0;
         for (int i = 0; i < TYPE_NAME_LENGTH; i++) {
             moduleTypeId =
                     moduleTypeId << 6 | TYPE_NAME_ALPHABET.indexOf(type.name().charAt(i));
         }
-        return moduleTypeId << VERSION_BITS | type.encodingVersion();
+        return moduleTypeId << VERSION_BITS | encodingVersion;
     }
 
     static String typeName(long moduleTypeId) {
@@ -64,35 +68,54 @@ final class RdbModules {
     /// The type with this name and version; null if the node has none.
     static @Nullable ModuleType findType(long moduleTypeId) {
         return Type.moduleTypes().stream()
-                .filter(type -> typeId(type) == moduleTypeId)
+                .filter(type -> type.rdbFormat() instanceof RdbFormat.Module(int version)
+                        && typeId(type, version) == moduleTypeId)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /// The type that has this RDB number of its own; null if the node has none.
+    static @Nullable ModuleType findCoreType(int rdbType) {
+        return Type.moduleTypes().stream()
+                .filter(type -> type.rdbFormat() instanceof RdbFormat.Core core && core.typeNumber() == rdbType)
                 .findFirst()
                 .orElse(null);
     }
 
     /// Writes a value, beginning with the number of its type.
     static void writeValue(ModuleType type, long rootAddress, RdbWriter out) {
-        out.writeTypeAndKey(RdbType.MODULE);
-        out.writeLength(typeId(type));
-        type.saveToRdb(rootAddress, new ModuleOutput() {
-            @Override
-            public void writeUnsigned(long value) {
-                out.writeLength(OPCODE_UNSIGNED);
-                out.writeLength(value);
+        switch (type.rdbFormat()) {
+            case RdbFormat.Module(int version) -> {
+                out.writeTypeAndKey(RdbType.MODULE);
+                out.writeLength(typeId(type, version));
+                type.saveToRdb(rootAddress, new ItemWriter(out, out::writeLength));
+                out.writeLength(OPCODE_END);
             }
+            case RdbFormat.Core core -> {
+                out.writeTypeAndKey(core.typeNumber());
+                type.saveToRdb(rootAddress, new ItemWriter(out, _ -> {}));
+            }
+        }
+    }
 
-            @Override
-            public void writeDouble(double value) {
-                out.writeLength(OPCODE_DOUBLE);
-                out.writeLittleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
-            }
+    private record ItemWriter(RdbWriter out, IntConsumer opcodeWriter) implements ModuleOutput {
+        @Override
+        public void writeUnsigned(long value) {
+            opcodeWriter.accept(OPCODE_UNSIGNED);
+            out.writeLength(value);
+        }
 
-            @Override
-            public void writeString(Slice value) {
-                out.writeLength(OPCODE_STRING);
-                out.writeString(value);
-            }
-        });
-        out.writeLength(OPCODE_END);
+        @Override
+        public void writeDouble(double value) {
+            opcodeWriter.accept(OPCODE_DOUBLE);
+            out.writeLittleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
+        }
+
+        @Override
+        public void writeString(Slice value) {
+            opcodeWriter.accept(OPCODE_STRING);
+            out.writeString(value);
+        }
     }
 
     /// The error for a value whose id has no [#findType(long)].

@@ -193,8 +193,19 @@ public final class RdbReader implements AutoCloseable {
                 sink.onModuleValue(new RdbModuleValue(readModuleType(), this, elementBuffer));
                 yield true;
             }
-            default -> throw RdbException.unsupportedType(type);
+            default -> {
+                sink.onModuleValue(new RdbModuleValue(requireCoreType(type), this, elementBuffer));
+                yield true;
+            }
         };
+    }
+
+    private static ModuleType requireCoreType(int type) throws RdbException {
+        var moduleType = RdbModules.findCoreType(type);
+        if (moduleType == null) {
+            throw RdbException.unsupportedType(type);
+        }
+        return moduleType;
     }
 
     /// Reads an element that consists of separate strings.
@@ -279,7 +290,7 @@ public final class RdbReader implements AutoCloseable {
                 readModuleType();
                 skipModuleData();
             }
-            default -> readValue(type, RdbSink.NO_OP); // which throws an exception with the reason
+            default -> RdbModuleValue.skipCoreValue(requireCoreType(type), this, elementBuffer);
         }
     }
 

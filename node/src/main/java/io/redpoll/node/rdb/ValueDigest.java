@@ -59,7 +59,7 @@ final class ValueDigest implements RdbSink {
 
     @Override
     public void onModuleValue(RdbModuleValue value) throws RdbException {
-        digest = mix(9, RdbModules.typeId(value.type()));
+        digest = mix(9, value.type().typeCode());
         value.writeTo(new ModuleOutput() {
             @Override
             public void writeUnsigned(long number) {

@@ -74,6 +74,14 @@ public enum Event {
     XGROUP_CREATECONSUMER(EventClass.STREAM, "xgroup-createconsumer"),
     XGROUP_DELCONSUMER(EventClass.STREAM, "xgroup-delconsumer"),
 
+    ARSET(EventClass.ARRAY, "arset"),
+    ARMSET(EventClass.ARRAY, "armset"),
+    ARDEL(EventClass.ARRAY, "ardel"),
+    ARDELRANGE(EventClass.ARRAY, "ardelrange"),
+    ARINSERT(EventClass.ARRAY, "arinsert"),
+    ARRING(EventClass.ARRAY, "arring"),
+    ARSEEK(EventClass.ARRAY, "arseek"),
+
     /// A write for which Redis has no notification.
     UNPUBLISHED(EventClass.MODULE, ""),
 

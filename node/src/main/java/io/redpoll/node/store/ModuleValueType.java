@@ -14,7 +14,7 @@ record ModuleValueType(ModuleType moduleType) implements ValueType {
 
     @Override
     public String encodingName(int encoding, long valueAddress, int length, EncodingConfig limits) {
-        return "raw";
+        return moduleType.encodingName();
     }
 
     @Override
@@ -44,9 +44,8 @@ record ModuleValueType(ModuleType moduleType) implements ValueType {
 
     @Override
     public long defrag(ValueMover mover, int encoding, long valueAddress, long position) {
-        Memory.putLong(
-                valueAddress,
-                moduleType.moveBlocks(mover.blockMover()::moveIfEvacuating, Memory.getLong(valueAddress)));
-        return 0;
+        var step = mover.moveModuleValue(moduleType, Memory.getLong(valueAddress), position);
+        Memory.putLong(valueAddress, step.rootAddress());
+        return step.nextPosition();
     }
 }

@@ -60,6 +60,13 @@ public final class ModuleValues {
         access.reportChange(key, event);
     }
 
+    /// Removes a key, and frees its value, after [#reportChange] has reported the removal of its last element.
+    public void removeEmptyKey(Slice key) {
+        access.table().find(key);
+        access.table().removeFoundRecord();
+        access.reportEvent(key, Event.DEL);
+    }
+
     private static long root(long recordAddress) {
         return recordAddress == 0 ? 0 : Memory.getLong(KeyRecord.valueAddress(recordAddress));
     }

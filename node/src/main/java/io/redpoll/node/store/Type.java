@@ -2,6 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.bloom.BloomFilterType;
 import io.redpoll.node.module.ModuleType;
+import io.redpoll.node.store.array.ArrayType;
 import io.redpoll.platform.bytes.Slice;
 import java.util.List;
 
@@ -17,7 +18,7 @@ public final class Type {
     public static final int HASH = 4;
     public static final int STREAM = 6;
 
-    private static final List<ModuleType> MODULE_TYPES = List.of(BloomFilterType.INSTANCE);
+    private static final List<ModuleType> MODULE_TYPES = List.of(BloomFilterType.INSTANCE, ArrayType.INSTANCE);
 
     /// A record has four bits for the number.
     private static final ValueType[] BY_CODE = new ValueType[16];
@@ -42,7 +43,7 @@ public final class Type {
         return BY_CODE[code];
     }
 
-    /// The types that Redis has in modules.
+    /// The types whose values the store treats as opaque.
     public static List<ModuleType> moduleTypes() {
         return MODULE_TYPES;
     }

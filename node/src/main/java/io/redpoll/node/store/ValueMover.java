@@ -2,6 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.BlockMover;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.node.module.ModuleType;
 import io.redpoll.node.store.stream.StreamMover;
 import io.redpoll.platform.bytes.Memory;
 import java.util.function.LongConsumer;
@@ -14,6 +15,7 @@ final class ValueMover {
     /// Each step in a list must iterate from its head, so it checks at least one chunk for this many that it skips.
     private static final int SKIPPED_TO_CHECKED_CHUNK_RATIO = 8;
 
+    private final SlabCache cache;
     private final BlockMover mover;
     private final SegmentedHashTable segments;
     private final MemberTree tree;
@@ -24,6 +26,7 @@ final class ValueMover {
     private long scoredTableAddress;
 
     ValueMover(SlabCache cache, BlockMover mover) {
+        this.cache = cache;
         this.mover = mover;
         this.segments = MemberTable.newSegmentedTable(cache);
         this.tree = new MemberTree(cache);
@@ -31,9 +34,8 @@ final class ValueMover {
         this.streamMover = new StreamMover(cache, mover);
     }
 
-    /// Moves single blocks, for a type whose layout this class does not know.
-    BlockMover blockMover() {
-        return mover;
+    ModuleType.DefragStep moveModuleValue(ModuleType type, long rootAddress, long position) {
+        return type.defrag(cache, mover, rootAddress, position);
     }
 
     long moveTable(long headerAddress, long position) {

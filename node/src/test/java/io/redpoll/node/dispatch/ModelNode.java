@@ -8,6 +8,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.config.ArrayConfig;
 import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigFileException;
@@ -18,6 +19,9 @@ import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.ProtectedCommandAccess;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.config.SnapshotConfig;
+import io.redpoll.node.family.ArrayCommands;
+import io.redpoll.node.family.ArrayInsertCommands;
+import io.redpoll.node.family.ArraySearchCommands;
 import io.redpoll.node.family.BitFieldCommands;
 import io.redpoll.node.family.BitmapCommands;
 import io.redpoll.node.family.BloomFilterCommands;
@@ -187,6 +191,9 @@ public final class ModelNode implements AutoCloseable {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new StreamInfoCommands(),
+                new ArrayCommands(() -> ArrayConfig.of(config)),
+                new ArrayInsertCommands(() -> ArrayConfig.of(config)),
+                new ArraySearchCommands(),
                 new BloomFilterCommands(() -> BloomConfig.of(config)),
                 new SelectCommands(keyspace, state),
                 new KeyCommands(keyspace::databaseCount, () -> false),

@@ -71,6 +71,13 @@ class ValueTypeTest {
                 "HSETEX KEY PXAT 4000000000%03d FIELDS 1 f%<d v",
                 "HPEXPIRETIME KEY FIELDS 1 f600"),
         STREAM("stream", "stream", MANY, "XADD KEY %d-1 f v%<d", "XRANGE KEY - +"),
+        SMALL_ARRAY("array", "sliced-array", FEW, "ARINSERT KEY v%d", "ARLASTITEMS KEY 2"),
+        LARGE_ARRAY(
+                "array",
+                "sliced-array",
+                MANY,
+                "ARSET KEY %d0000000000000000 v%<d " + PADDING,
+                "ARSCAN KEY 0 9000000000000000000"),
         BLOOM_FILTER("MBbloom--", "raw", FEW, "BF.ADD KEY i%d", "BF.MEXISTS KEY i1 i3 none"),
         GROWN_BLOOM_FILTER("MBbloom--", "raw", MANY, "BF.ADD KEY i%d", "BF.MEXISTS KEY i1 i300 i600 none");
 

@@ -66,8 +66,12 @@ public final class Doubles {
         if (value == 0) {
             return Double.doubleToRawLongBits(value) == 0 ? "0" : "-0";
         }
-        var rounded = new BigDecimal(value)
-                .round(new MathContext(significantDigits, RoundingMode.HALF_EVEN))
+        return formatWithDigits(new BigDecimal(value), significantDigits);
+    }
+
+    /// Like [#formatWithDigits(double, int)], for a number that is not 0.
+    public static String formatWithDigits(BigDecimal value, int significantDigits) {
+        var rounded = value.round(new MathContext(significantDigits, RoundingMode.HALF_EVEN))
                 .stripTrailingZeros();
         int exponent = rounded.precision() - rounded.scale() - 1;
         return exponent >= -4 && exponent < significantDigits

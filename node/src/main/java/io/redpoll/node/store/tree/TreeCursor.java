@@ -27,7 +27,12 @@ public final class TreeCursor {
     }
 
     public long item() {
-        return Memory.getLong(entryAddress + keyBytes);
+        return Memory.getLong(itemAddress());
+    }
+
+    /// Where the item is stored. It may be overwritten only in a tree that never compares items.
+    public long itemAddress() {
+        return entryAddress + keyBytes;
     }
 
     /// Goes to the first entry of a tree.
