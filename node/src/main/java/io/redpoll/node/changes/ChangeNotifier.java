@@ -96,6 +96,10 @@ public final class ChangeNotifier {
 
     /// See [KeyspaceObserver#onEvent]. Of the built-in observers, only notifications use it.
     public void onEvent(int database, Slice key, Event event) {
+        if (event == Event.ENTRIES_RELEASED) {
+            blockedClientObserver.onWrite(database, key, event);
+            return;
+        }
         notificationObserver.onEvent(database, key, event);
         for (var observer : extraObservers) {
             observer.onEvent(database, key, event);

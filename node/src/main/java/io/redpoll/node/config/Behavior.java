@@ -12,6 +12,7 @@ public enum Behavior {
     ALL_EVENTS_FLAG_NEEDS_ARRAYS,
 
     // Streams
+    XINFO_SHOWS_UNUSED_FEATURES,
 
     // Transactions, scripts and functions
 

@@ -82,6 +82,11 @@ public enum RdbVersion {
         return this == AUTO || this == REDIS_8_6 || this == REDIS_8_8;
     }
 
+    /// Whether streams contain pending entries without a consumer (XNACK), as of Redis 8.8.
+    public boolean storesReleasedStreamEntries() {
+        return this == AUTO || this == REDIS_8_8;
+    }
+
     /// Whether streams store when each consumer was last active, as of Redis 7.2.
     public boolean storesConsumerActiveTime() {
         return formatVersionNumber > REDIS_7_0.formatVersionNumber;

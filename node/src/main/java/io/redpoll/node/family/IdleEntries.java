@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/// Pending entries that were delivered long ago, for XREADGROUP with CLAIM.
+/// Pending entries that were delivered long ago or were released, for XREADGROUP with CLAIM.
 final class IdleEntries {
     /// The approximate heap memory of an entry.
     private static final int HEAP_BYTES_PER_ENTRY = 72;
@@ -22,11 +22,13 @@ final class IdleEntries {
 
     /// A pending entry before it is claimed.
     ///
+    /// @param releaseOrder see [PendingEntries#releaseOrder()]
     /// @param deliveryCount how often it was delivered
-    record Idle(StreamId id, long deliveredMs, long deliveryCount) {}
+    record Idle(StreamId id, long deliveredMs, long releaseOrder, long deliveryCount) {}
 
     private static final Comparator<Idle> OLDEST_FIRST = Comparator.comparingLong(Idle::deliveredMs)
-            .thenComparing((one, other) -> one.id.isBefore(other.id) ? -1 : 1);
+            .thenComparingLong(Idle::releaseOrder)
+            .thenComparing(Idle::id);
 
     /// How soon to check again if no entry is pending. Usually the next entry is delivered to a client that also checks
     /// for idle entries, but XCLAIM can make an old entry pending.
@@ -54,12 +56,15 @@ final class IdleEntries {
                 continue;
             }
             var newestKeptEntry = foundEntries.size() < entryCountMax ? null : foundEntries.peek();
-            if (newestKeptEntry != null && pending.deliveredAtMs() >= newestKeptEntry.deliveredMs) {
+            if (newestKeptEntry != null
+                    && pending.deliveredAtMs() >= newestKeptEntry.deliveredMs
+                    && pending.releaseOrder() >= newestKeptEntry.releaseOrder) {
                 continue;
             }
             var id = pending.id();
             if (stream.hasEntry(id)) {
-                foundEntries.add(new Idle(id, pending.deliveredAtMs(), pending.deliveryCount()));
+                foundEntries.add(
+                        new Idle(id, pending.deliveredAtMs(), pending.releaseOrder(), pending.deliveryCount()));
                 if (foundEntries.size() > entryCountMax) {
                     foundEntries.poll();
                 }

@@ -11,6 +11,8 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Streams;
 import io.redpoll.node.store.stream.PendingEntries;
@@ -21,6 +23,7 @@ import io.redpoll.node.store.stream.StreamGroup;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.node.store.stream.StreamProducers;
 import io.redpoll.proto.resp.RespWriter;
+import org.jspecify.annotations.Nullable;
 
 /// XINFO: information about streams, their groups and consumers.
 public final class StreamInfoCommands implements Family {
@@ -61,7 +64,8 @@ public final class StreamInfoCommands implements Family {
         var content = stream.content();
         var reply = call.reply();
         var producers = content.producers();
-        reply.map((isFull ? 9 : 10) + (producers == null ? 0 : 6));
+        boolean showsProducers = producers != null || call.dialect().has(Behavior.XINFO_SHOWS_UNUSED_FEATURES);
+        reply.map((isFull ? 9 : 10) + (showsProducers ? 6 : 0));
         reply.bulk("length");
         reply.integer(content.length());
         reply.bulk("radix-tree-keys");
@@ -73,9 +77,9 @@ public final class StreamInfoCommands implements Family {
         reply.bulk("entries-added");
         reply.integer(content.entriesAdded());
         replyId(reply, "recorded-first-entry-id", stream, content.firstId());
-        if (producers != null) {
-            call.expectWork(producers.producerCount());
-            replyIdempotentProducers(reply, producers);
+        if (showsProducers) {
+            call.expectWork(producers == null ? 0 : producers.producerCount());
+            replyIdempotentProducers(reply, producers, stream.encodingLimits());
         }
         if (isFull) {
             reply.bulk("entries");
@@ -104,19 +108,21 @@ public final class StreamInfoCommands implements Family {
         reply.bulk(stream.idText(id));
     }
 
-    private static void replyIdempotentProducers(RespWriter reply, StreamProducers producers) {
+    /// @param producers null if the stream never had any, so that the configured limits apply
+    private static void replyIdempotentProducers(
+            RespWriter reply, @Nullable StreamProducers producers, EncodingConfig limits) {
         reply.bulk("idmp-duration");
-        reply.integer(producers.retentionSeconds());
+        reply.integer(producers == null ? limits.streamIdempotencySeconds() : producers.retentionSeconds());
         reply.bulk("idmp-maxsize");
-        reply.integer(producers.idsPerProducerMax());
+        reply.integer(producers == null ? limits.streamIdempotentIdsMax() : producers.idsPerProducerMax());
         reply.bulk("pids-tracked");
-        reply.integer(producers.producerCount());
+        reply.integer(producers == null ? 0 : producers.producerCount());
         reply.bulk("iids-tracked");
-        reply.integer(producers.idCount());
+        reply.integer(producers == null ? 0 : producers.idCount());
         reply.bulk("iids-added");
-        reply.integer(producers.idsAdded());
+        reply.integer(producers == null ? 0 : producers.idsAdded());
         reply.bulk("iids-duplicates");
-        reply.integer(producers.duplicateCount());
+        reply.integer(producers == null ? 0 : producers.duplicateCount());
     }
 
     private static void replyNextEntryOrNil(RespWriter reply, StreamEntries entries) {
@@ -139,13 +145,19 @@ public final class StreamInfoCommands implements Family {
                     : Math.min(entriesMax, Integer.MAX_VALUE) * (1L + group.consumerCount());
             workSteps += 1L + group.consumerCount() + Math.min(repliedPendingMax, 2 * group.pendingCount());
             call.expectWork(workSteps);
-            reply.map(7);
+            boolean showsReleasedCount =
+                    group.releasedCount() > 0 || call.dialect().has(Behavior.XINFO_SHOWS_UNUSED_FEATURES);
+            reply.map(showsReleasedCount ? 8 : 7);
             reply.bulk("name");
             reply.bulk(group.name());
             replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
             replyEntriesReadAndLag(reply, content, group);
             reply.bulk("pel-count");
             reply.integer(group.pendingCount());
+            if (showsReleasedCount) {
+                reply.bulk("nacked-count");
+                reply.integer(group.releasedCount());
+            }
             reply.bulk("pending");
             replyPending(reply, group.pendingEntries(), entriesMax, true);
             reply.bulk("consumers");

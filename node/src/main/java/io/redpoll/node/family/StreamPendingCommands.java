@@ -11,6 +11,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Streams;
 import io.redpoll.node.store.stream.StreamGroup;
 import io.redpoll.node.store.stream.StreamId;
@@ -37,7 +38,8 @@ public final class StreamPendingCommands implements Family {
 
     /// Replies with the number of pending entries, the lowest and the highest id, and each consumer's name and
     /// number of pending entries. With a range, replies with an array: for each entry its id, its consumer, the
-    /// milliseconds since its last delivery, and how often it was delivered.
+    /// milliseconds since its last delivery, and how often it was delivered. A released entry has an empty consumer
+    /// and −1 milliseconds, and passes any IDLE.
     void xpending(Call call) {
         boolean isExtendedForm = call.count() > 3;
         long minIdleMs = 0;
@@ -78,13 +80,13 @@ public final class StreamPendingCommands implements Family {
                     visitedCount++) {
                 call.expectWork(visitedCount);
                 long idleMs = Math.max(0, nowMs - pending.deliveredAtMs());
-                if (idleMs < minIdleMs) {
+                if (idleMs < minIdleMs && !pending.isReleased()) {
                     continue;
                 }
                 call.reply().array(4);
                 call.reply().bulk(pending.idText());
                 call.reply().bulk(pending.consumerName());
-                call.reply().integer(idleMs);
+                call.reply().integer(pending.isReleased() ? -1 : idleMs);
                 call.reply().integer(pending.deliveryCount());
                 repliedCount++;
             }
@@ -125,6 +127,28 @@ public final class StreamPendingCommands implements Family {
             }
         }
         reply.insertArrayHeader(replyStartIndex, repliedCount);
+    }
+
+    final Command xnack = writes(
+                    "xnack key group <SILENT|FAIL|FATAL> IDS numids:integer id [id ...] [RETRYCOUNT count] [FORCE]",
+                    FAST)
+            .does("Releases pending entries, so that any consumer of the group can claim them at once.")
+            .since("8.8.0", "O(log N) for each entry, where N is the number of those pending")
+            .by(this::xnack);
+
+    /// Replies with the number of entries that were released. With FORCE, they need not have been pending.
+    void xnack(Call call) {
+        var stream = call.streams();
+        var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
+        if (group == null) {
+            throw noKeyOrGroupError(call);
+        }
+        int releasedCount = new StreamRelease(call).applyTo(call, group);
+        stream.finishChangesSilently();
+        if (releasedCount > 0) {
+            stream.reportEvent(Event.ENTRIES_RELEASED);
+        }
+        call.reply().integer(releasedCount);
     }
 
     final Command xclaim = writes(
@@ -208,7 +232,9 @@ public final class StreamPendingCommands implements Family {
         long deliveryCount = 1;
         if (pending != null) {
             deliveryCount = pending.deliveryCount();
-            if (options.minIdleMs > 0 && options.nowMs - pending.deliveredAtMs() < options.minIdleMs) {
+            if (options.minIdleMs > 0
+                    && !pending.isReleased()
+                    && options.nowMs - pending.deliveredAtMs() < options.minIdleMs) {
                 return false;
             }
         }
@@ -390,7 +416,7 @@ public final class StreamPendingCommands implements Family {
                 removeFromPending(stream, group, delivery, id, pending.deliveredAtMs(), pending.deliveryCount());
                 deletedIds.add(id);
                 remainingCount--;
-            } else if (nowMs - pending.deliveredAtMs() >= minIdleMs) {
+            } else if (pending.isReleased() || nowMs - pending.deliveredAtMs() >= minIdleMs) {
                 assignToConsumer(
                         call,
                         stream,

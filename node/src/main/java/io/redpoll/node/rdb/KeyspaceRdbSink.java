@@ -238,4 +238,10 @@ public final class KeyspaceRdbSink implements RdbSink {
                         deliveredAtMs,
                         deliveryCount);
     }
+
+    @Override
+    public void onReleasedEntry(StreamId id, long deliveryCount) {
+        access.requireRoomUnderLoadLimit(0);
+        access.streams().groups().release(Objects.requireNonNull(currentGroup), id, deliveryCount);
+    }
 }

@@ -4,14 +4,14 @@ import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Memory;
 
 /// Finds the pending entries of one consumer group while a stream is being read: the file first lists all of them in
-/// the order of their ids, and then the ids of each consumer.
+/// the order of their ids, and then the ids of each consumer, and the released ids.
 ///
 /// The entries stay in the file, because a copy would need almost half as much memory as the group. This table has a
 /// row for each run of 16 entries:
 ///
 /// ```
 /// row  0  long  position of the run in the file
-///      8  long  one bit for each entry that a consumer has taken
+///      8  long  one bit for each entry that was assigned
 /// ```
 final class PendingTable implements AutoCloseable {
     private static final int ENTRIES_PER_ROW = 16;
@@ -76,9 +76,9 @@ final class PendingTable implements AutoCloseable {
         return id;
     }
 
-    /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer. Leaves the
-    /// reader where it was.
-    boolean tryAssignToConsumer(StreamId id) throws RdbException {
+    /// Assigns an entry to a consumer or to the released ones; returns false if the entry does not exist or is already
+    /// assigned. Leaves the reader where it was.
+    boolean tryAssign(StreamId id) throws RdbException {
         long savedPosition = reader.position();
         boolean isAssigned = entryCount > 0 && tryAssignInRow(id, findRow(id));
         reader.seek(savedPosition);
@@ -123,7 +123,7 @@ final class PendingTable implements AutoCloseable {
         return deliveryCount < 0 ? Long.MAX_VALUE : deliveryCount; // unsigned in the file
     }
 
-    boolean hasConsumerForEveryEntry() {
+    boolean isEveryEntryAssigned() {
         return assignedEntryCount == entryCount;
     }
 

@@ -183,7 +183,7 @@ public final class RdbReader implements AutoCloseable {
                 }
                 yield hasElements;
             }
-            case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 -> {
+            case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4, RdbType.STREAM_5 -> {
                 try (var stream = new RdbStreamReader(type, this, sink)) {
                     stream.read();
                 }
@@ -284,7 +284,7 @@ public final class RdbReader implements AutoCloseable {
                     skipElement(type);
                 }
             }
-            case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 ->
+            case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4, RdbType.STREAM_5 ->
                 RdbStreamReader.skip(type, this);
             case RdbType.MODULE -> {
                 readModuleType();

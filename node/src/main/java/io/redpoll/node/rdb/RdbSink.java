@@ -99,4 +99,7 @@ public interface RdbSink {
 
     /// A pending entry of the consumer that was most recently passed to [#onConsumer].
     void onPendingEntry(StreamId id, long deliveredAtMs, long deliveryCount);
+
+    /// A pending entry without a consumer. These follow the consumers of their group, in the order of their release.
+    default void onReleasedEntry(StreamId id, long deliveryCount) {}
 }

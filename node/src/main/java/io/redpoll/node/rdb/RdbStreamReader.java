@@ -1,5 +1,6 @@
 package io.redpoll.node.rdb;
 
+import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.rdb.PackedEntries.Format;
 import io.redpoll.node.store.Streams;
 import io.redpoll.node.store.stream.SharedNames;
@@ -77,7 +78,7 @@ final class RdbStreamReader implements AutoCloseable {
         for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
             readGroup(hasEntriesRead);
         }
-        if (rdbType == RdbType.STREAM_4) {
+        if (rdbType >= RdbType.STREAM_4) {
             readProducers();
         }
     }
@@ -87,13 +88,24 @@ final class RdbStreamReader implements AutoCloseable {
     private void readProducers() throws RdbException {
         int retentionSeconds = readProducerSetting();
         int idsMax = Math.min(readProducerSetting(), PRODUCER_IDS_MAX);
-        sink.onProducerSettings(retentionSeconds, idsMax, 0, 0);
+        long producerCount = reader.readCount();
+        if (producerCount > 0) {
+            sink.onProducerSettings(retentionSeconds, idsMax, 0, 0);
+        }
         groupOrProducerNames.reset();
-        for (long remainingProducers = reader.readCount(); remainingProducers > 0; remainingProducers--) {
+        for (long remainingProducers = producerCount; remainingProducers > 0; remainingProducers--) {
             readProducer();
         }
         long idsAdded = reader.readLength();
-        sink.onProducerSettings(retentionSeconds, idsMax, idsAdded, reader.readLength());
+        long duplicateCount = reader.readLength();
+        // Redis 8.8 writes this part for every stream. One that has not used it must stay readable for older servers.
+        boolean isUnused = rdbType == RdbType.STREAM_5
+                && (producerCount | idsAdded | duplicateCount) == 0
+                && retentionSeconds == EncodingConfig.DEFAULT.streamIdempotencySeconds()
+                && idsMax == EncodingConfig.DEFAULT.streamIdempotentIdsMax();
+        if (!isUnused) {
+            sink.onProducerSettings(retentionSeconds, idsMax, idsAdded, duplicateCount);
+        }
     }
 
     private void readProducer() throws RdbException {
@@ -138,13 +150,20 @@ final class RdbStreamReader implements AutoCloseable {
             for (long remainingConsumers = reader.readCount(); remainingConsumers > 0; remainingConsumers--) {
                 reader.skipString();
                 reader.skip(hasActiveTime(rdbType) ? 2 * Long.BYTES : Long.BYTES);
-                for (long remainingPending = reader.readCount(); remainingPending > 0; remainingPending--) {
-                    reader.skip(ID_BYTES);
-                }
+                skipIds(reader);
+            }
+            if (rdbType == RdbType.STREAM_5) {
+                skipIds(reader);
             }
         }
-        if (rdbType == RdbType.STREAM_4) {
+        if (rdbType >= RdbType.STREAM_4) {
             skipProducers(reader);
+        }
+    }
+
+    private static void skipIds(RdbReader reader) throws RdbException {
+        for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
+            reader.skip(ID_BYTES);
         }
     }
 
@@ -162,7 +181,7 @@ final class RdbStreamReader implements AutoCloseable {
     }
 
     private static boolean hasActiveTime(int rdbType) {
-        return rdbType == RdbType.STREAM_3 || rdbType == RdbType.STREAM_4;
+        return rdbType >= RdbType.STREAM_3;
     }
 
     private static void skipLengths(int count, RdbReader reader) throws RdbException {
@@ -285,16 +304,26 @@ final class RdbStreamReader implements AutoCloseable {
             long seenMs = reader.readLongLE();
             sink.onConsumer(consumerName, seenMs, hasActiveTime(rdbType) ? reader.readLongLE() : seenMs);
             for (long remainingPending = reader.readCount(); remainingPending > 0; remainingPending--) {
-                var id = pendingEntryIndex.readId();
-                if (!pendingEntryIndex.tryAssignToConsumer(id)) {
-                    throw corruptDataError();
-                }
+                var id = readAndAssignPendingId();
                 sink.onPendingEntry(id, pendingEntryIndex.deliveredAtMs(), pendingEntryIndex.deliveryCount());
             }
         }
-        if (!pendingEntryIndex.hasConsumerForEveryEntry()) {
+        long releasedCount = rdbType == RdbType.STREAM_5 ? reader.readCount() : 0;
+        for (long remainingCount = releasedCount; remainingCount > 0; remainingCount--) {
+            var id = readAndAssignPendingId();
+            sink.onReleasedEntry(id, pendingEntryIndex.deliveryCount());
+        }
+        if (!pendingEntryIndex.isEveryEntryAssigned()) {
             throw corruptDataError();
         }
+    }
+
+    private StreamId readAndAssignPendingId() throws RdbException {
+        var id = pendingEntryIndex.readId();
+        if (!pendingEntryIndex.tryAssign(id)) {
+            throw corruptDataError();
+        }
+        return id;
     }
 
     /// Checks that names are in ascending order.

@@ -59,6 +59,9 @@ public final class RdbType {
     /// 8.6.
     static final int STREAM_4 = 26;
 
+    /// A stream that also contains the entries that consumers have released, since Redis 8.8.
+    static final int STREAM_5 = 27;
+
     static final int SET_LISTPACK = 20;
 
     /// A hash with fields that expire, since Valkey 9.

@@ -106,4 +106,9 @@ final class ValueDigest implements RdbSink {
     public void onPendingEntry(StreamId id, long deliveredMs, long deliveryCount) {
         digest += mix(consumerHash, id);
     }
+
+    @Override
+    public void onReleasedEntry(StreamId id, long deliveryCount) {
+        digest += mix(groupHash, id);
+    }
 }

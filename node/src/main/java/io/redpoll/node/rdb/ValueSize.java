@@ -143,4 +143,10 @@ public final class ValueSize implements RdbSink {
     public void onPendingEntry(StreamId id, long deliveredMs, long deliveryCount) {
         collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES;
     }
+
+    @Override
+    public void onReleasedEntry(StreamId id, long deliveryCount) {
+        recordElementSize(groupOrProducerNameBytes);
+        collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES;
+    }
 }

@@ -235,7 +235,7 @@ public final class PartialCopy {
             case "xdel" -> true;
             // ACKED leaves gaps, so the last part could not repeat such trimming.
             case "xadd", "xtrim" -> hasOption(arguments, "acked") && abandonCopy();
-            case "xack", "xclaim", "xgroup" -> false;
+            case "xack", "xnack", "xclaim", "xgroup" -> false;
             default -> abandonCopy();
         };
     }

@@ -4,6 +4,7 @@ import io.redpoll.node.store.stream.PendingEntries;
 import io.redpoll.node.store.stream.StreamContent;
 import io.redpoll.node.store.stream.StreamEntries;
 import io.redpoll.node.store.stream.StreamGroup;
+import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.node.store.stream.StreamProducers;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
@@ -118,6 +119,26 @@ final class StreamCommandWriter {
                 writeXclaim(key, group, consumer.name(), pending, out);
             }
         }
+        group.forEachReleasedEntry((id, deliveryCount) -> {
+            betweenCommands.run();
+            writeXnack(key, group, id, deliveryCount, out);
+        });
+    }
+
+    /// FORCE is given twice, as in [#writeXclaim].
+    private static void writeXnack(Slice key, StreamGroup group, StreamId id, long deliveryCount, RespWriter out) {
+        out.array(11);
+        out.bulk("XNACK");
+        out.bulk(key);
+        out.bulk(group.name());
+        out.bulk("FAIL");
+        out.bulk("IDS");
+        out.bulk(1);
+        out.bulk(id.toString());
+        out.bulk("RETRYCOUNT");
+        out.bulk(deliveryCount);
+        out.bulk("FORCE");
+        out.bulk("FORCE");
     }
 
     /// FORCE makes the entry pending although no consumer had it before. Given twice, it does so even if the entry was

@@ -82,6 +82,9 @@ public enum Event {
     ARRING(EventClass.ARRAY, "arring"),
     ARSEEK(EventClass.ARRAY, "arseek"),
 
+    /// Pending entries of a stream have lost their consumer. Only blocked clients are told.
+    ENTRIES_RELEASED(EventClass.STREAM, ""),
+
     /// A write for which Redis has no notification.
     UNPUBLISHED(EventClass.MODULE, ""),
 

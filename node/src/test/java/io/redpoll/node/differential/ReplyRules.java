@@ -3,7 +3,6 @@ package io.redpoll.node.differential;
 import io.redpoll.testing.Reply;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -27,13 +26,6 @@ final class ReplyRules {
     /// A node has no radix tree. And each server has its own moments at which it looks at a blocked consumer.
     private static final Set<String> HIDDEN_FIELDS = Set.of("radix-tree-nodes", "idle", "seen-time");
 
-    private static final Map<String, String> UNUSED_PRODUCERS = Map.of(
-            "idmp-duration", "100",
-            "idmp-maxsize", "100",
-            "pids-tracked", "0",
-            "iids-tracked", "0",
-            "iids-added", "0",
-            "iids-duplicates", "0");
     private static final Reply HIDDEN = new Reply('$', "…");
 
     private ReplyRules() {}
@@ -88,41 +80,8 @@ final class ReplyRules {
     }
 
     private static Reply ofStream(Reply reply) {
-        return withDeliveryTimes(withFields(
-                withFields(withoutUnusedProducers(withoutZeroNackCounts(reply)), TIME_FIELDS, ReplyRules::milliseconds),
-                HIDDEN_FIELDS,
-                _ -> HIDDEN));
-    }
-
-    /// Removes the `nacked-count` of each group that has no entry released by XNACK. A node does not show it.
-    private static Reply withoutZeroNackCounts(Reply original) {
-        var reply = withEach(original, ReplyRules::withoutZeroNackCounts);
-        var items = new ArrayList<>(reply.items());
-        for (int i = 0; i + 1 < items.size(); i += 2) {
-            if (items.get(i).text().equals("nacked-count")
-                    && items.get(i + 1).text().equals("0")) {
-                items.subList(i, i + 2).clear();
-                return reply.withItems(items);
-            }
-        }
-        return reply;
-    }
-
-    /// Redis shows the fields for idempotent producers for every stream, a node only once they were used. So they are
-    /// removed while they have their defaults.
-    private static Reply withoutUnusedProducers(Reply stream) {
-        var items = stream.items();
-        if (!UNUSED_PRODUCERS.entrySet().stream()
-                .allMatch(field -> stream.get(field.getKey()).text().equals(field.getValue()))) {
-            return stream;
-        }
-        var others = new ArrayList<Reply>();
-        for (int i = 0; i < items.size(); i += 2) {
-            if (!UNUSED_PRODUCERS.containsKey(items.get(i).text())) {
-                others.addAll(items.subList(i, i + 2));
-            }
-        }
-        return stream.withItems(others);
+        return withDeliveryTimes(
+                withFields(withFields(reply, TIME_FIELDS, ReplyRules::milliseconds), HIDDEN_FIELDS, _ -> HIDDEN));
     }
 
     /// Marks the time of each pending entry: an array that begins with an id and ends with a time and a count.

@@ -198,6 +198,7 @@ class UnderestimatedWorkTest {
                 "XDEL s MANY",
                 "XDELEX s IDS 100 MANY",
                 "XACKDEL s g IDS 100 MANY",
+                "XNACK s g FAIL FORCE IDS 100 MANY",
                 "XCLAIM s g c 0 MANY",
                 "XREAD STREAMS KEYS MANY"
             })

@@ -26,15 +26,15 @@ class PendingTableTest {
                     var table = new PendingTable(reader)) {
                 assertTrue(table.tryIndexPendingEntries());
                 for (int i = count; i > 0; i--) {
-                    assertFalse(table.hasConsumerForEveryEntry());
-                    assertFalse(table.tryAssignToConsumer(new StreamId(2L * i + 1, 0)));
-                    assertTrue(table.tryAssignToConsumer(new StreamId(2L * i, 0)));
+                    assertFalse(table.isEveryEntryAssigned());
+                    assertFalse(table.tryAssign(new StreamId(2L * i + 1, 0)));
+                    assertTrue(table.tryAssign(new StreamId(2L * i, 0)));
                     assertEquals(3L * i, table.deliveredAtMs());
                     assertEquals(i, table.deliveryCount());
-                    assertFalse(table.tryAssignToConsumer(new StreamId(2L * i, 0)));
+                    assertFalse(table.tryAssign(new StreamId(2L * i, 0)));
                 }
-                assertFalse(table.tryAssignToConsumer(new StreamId(1, 0)));
-                assertTrue(table.hasConsumerForEveryEntry());
+                assertFalse(table.tryAssign(new StreamId(1, 0)));
+                assertTrue(table.isEveryEntryAssigned());
                 assertTrue(reader.isAtEnd());
             }
         }

@@ -299,6 +299,9 @@ class DefragmenterTest {
             var consumer = group.findConsumer(owner);
             consumer = consumer == null ? streams.groups().createConsumer(group, owner, number) : consumer;
             streams.groups().recordDelivery(group, consumer, number, 0, number, 1);
+            if (number % 5 == 0) {
+                streams.groups().release(group, new StreamId(number, 0), number);
+            }
             streams.producerIds().add(owner, store.slice("id " + number), new StreamId(FUTURE_MS + number, 0));
             return true;
         });
@@ -322,6 +325,7 @@ class DefragmenterTest {
                             + TestStore.text(pending.consumerName()));
                 }
             }
+            group.forEachReleasedEntry((id, deliveryCount) -> found.add("released " + id + " " + deliveryCount));
             var producers = Objects.requireNonNull(streams.content().producers());
             for (int i = 0; i < producers.producerCount(); i++) {
                 producers.forEachId(i, (producer, id, entry) -> {

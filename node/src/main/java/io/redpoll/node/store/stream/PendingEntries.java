@@ -16,12 +16,25 @@ import io.redpoll.platform.bytes.Slice;
 ///        16  long  how often it was delivered
 /// ```
 ///
+/// An entry that was *released* (XNACK) has no consumer and no delivery time. The group's tree of released entries
+/// refers to its record, instead of a consumer's tree:
+///
+/// ```
+/// record  0  long  0
+///         8  long  its key in that tree: entries that were released later have greater ones
+///        16  long  how often it was delivered
+///        24  id    of the entry
+/// ```
+///
 /// During the iteration, only the times and counts of the records may change. Used by one thread at a time.
 public final class PendingEntries {
     static final int RECORD_BYTES = 24;
+    static final int RELEASED_RECORD_BYTES = 40;
 
     private static final int DELIVERED_AT_OFFSET = 8;
     private static final int DELIVERY_COUNT_OFFSET = 16;
+    private static final int RELEASE_ORDER_OFFSET = 8;
+    private static final int RELEASED_ID_OFFSET = 24;
 
     private final TreeCursor cursor = new TreeCursor();
     private final StreamIdText idText = new StreamIdText();
@@ -32,6 +45,33 @@ public final class PendingEntries {
         long recordAddress = cache.allocate(RECORD_BYTES);
         writeRecord(recordAddress, consumerAddress, deliveredMs, deliveryCount);
         return recordAddress;
+    }
+
+    static long createReleasedRecord(SlabCache cache, StreamId id, long releaseOrder, long deliveryCount) {
+        long recordAddress = cache.allocate(RELEASED_RECORD_BYTES);
+        setConsumer(recordAddress, 0);
+        Memory.putLong(recordAddress + RELEASE_ORDER_OFFSET, releaseOrder);
+        Memory.putLong(recordAddress + DELIVERY_COUNT_OFFSET, deliveryCount);
+        Memory.putLong(recordAddress + RELEASED_ID_OFFSET, id.ms());
+        Memory.putLong(recordAddress + RELEASED_ID_OFFSET + 8, id.seq());
+        return recordAddress;
+    }
+
+    static void freeRecord(SlabCache cache, long recordAddress) {
+        cache.free(recordAddress, isReleased(recordAddress) ? RELEASED_RECORD_BYTES : RECORD_BYTES);
+    }
+
+    static boolean isReleased(long recordAddress) {
+        return consumerBlock(recordAddress) == 0;
+    }
+
+    static long releaseOrder(long releasedRecordAddress) {
+        return Memory.getLong(releasedRecordAddress + RELEASE_ORDER_OFFSET);
+    }
+
+    static StreamId releasedId(long releasedRecordAddress) {
+        long idAddress = releasedRecordAddress + RELEASED_ID_OFFSET;
+        return new StreamId(Memory.getLong(idAddress), Memory.getLong(idAddress + 8));
     }
 
     static void writeRecord(long recordAddress, long consumerAddress, long deliveredMs, long deliveryCount) {
@@ -98,13 +138,26 @@ public final class PendingEntries {
         return idText.of(idMs(), idSeq());
     }
 
-    /// The name of the entry's consumer.
-    public Slice consumerName() {
-        return NamedBlocks.name(consumerBlock(recordAddress()), consumerNameView);
+    /// Whether the entry was released, so that it has no consumer.
+    public boolean isReleased() {
+        return isReleased(recordAddress());
     }
 
+    /// A number that is greater for entries that were released later, and greatest for those that have a consumer.
+    public long releaseOrder() {
+        return isReleased() ? releaseOrder(recordAddress()) : Long.MAX_VALUE;
+    }
+
+    /// The name of the entry's consumer; empty if it was released.
+    public Slice consumerName() {
+        return isReleased()
+                ? consumerNameView.point(recordAddress(), 0)
+                : NamedBlocks.name(consumerBlock(recordAddress()), consumerNameView);
+    }
+
+    /// When it was last delivered; 0 if it was released.
     public long deliveredAtMs() {
-        return deliveredAtMs(recordAddress());
+        return isReleased() ? 0 : deliveredAtMs(recordAddress());
     }
 
     /// How often it was delivered.

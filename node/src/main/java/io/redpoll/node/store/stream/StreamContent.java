@@ -98,6 +98,16 @@ public final class StreamContent {
         return groupAddress == 0 ? null : groupView.pointAt(groupAddress);
     }
 
+    /// Whether any group has a pending entry without a consumer.
+    public boolean hasReleasedEntries() {
+        for (int i = 0; i < groupCount(); i++) {
+            if (group(i).releasedCount() > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// The ids of idempotent producers; null if the stream never had any.
     public @Nullable StreamProducers producers() {
         long producersBlockAddress = StreamRoot.producersBlock(rootAddress);

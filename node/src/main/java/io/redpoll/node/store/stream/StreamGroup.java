@@ -2,6 +2,7 @@ package io.redpoll.node.store.stream;
 
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.node.store.tree.CountedTree;
+import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
@@ -14,15 +15,23 @@ import org.jspecify.annotations.Nullable;
 /// 32  long  pending entries: the root of a [CountedTree] from ids to records of [PendingEntries]
 /// 40  long  consumers: [NamedBlocks] of [StreamConsumer], or 0
 /// 48  long  no pending entry was delivered before this time, except for deleted ones; in milliseconds since 1970
+/// 56  long  released entries: the root of a [CountedTree] from the order of release to records of [PendingEntries]
 /// ```
 public final class StreamGroup {
+    /// Receives the released entries of a group.
+    @FunctionalInterface
+    public interface ReleasedEntryVisitor {
+        void visit(StreamId id, long deliveryCount);
+    }
+
     /// The number of entries that were read is unknown.
     public static final long ENTRIES_READ_UNKNOWN = -1;
 
-    static final int FIXED_FIELDS_BYTES = 48;
+    static final int FIXED_FIELDS_BYTES = 56;
     static final int PENDING_ROOT_OFFSET = 32;
     static final int CONSUMERS_OFFSET = 40;
     static final int EARLIEST_DELIVERY_OFFSET = 48;
+    static final int RELEASED_ROOT_OFFSET = 56;
 
     private static final int LAST_ID_OFFSET = 8;
     private static final int ENTRIES_READ_OFFSET = 24;
@@ -38,6 +47,7 @@ public final class StreamGroup {
         Memory.putLong(blockAddress + PENDING_ROOT_OFFSET, 0);
         Memory.putLong(blockAddress + CONSUMERS_OFFSET, 0);
         Memory.putLong(blockAddress + EARLIEST_DELIVERY_OFFSET, Long.MAX_VALUE);
+        Memory.putLong(blockAddress + RELEASED_ROOT_OFFSET, 0);
         return blockAddress;
     }
 
@@ -45,6 +55,19 @@ public final class StreamGroup {
         Memory.putLong(blockAddress + LAST_ID_OFFSET, ms);
         Memory.putLong(blockAddress + LAST_ID_OFFSET + 8, seq);
         Memory.putLong(blockAddress + ENTRIES_READ_OFFSET, entriesRead);
+    }
+
+    /// Adds a released entry to both trees of a group, for which it is not pending yet.
+    static void addReleasedEntry(
+            SlabCache cache, CountedTree tree, TreeCursor cursor, long groupAddress, StreamId id, long deliveryCount) {
+        long releasedRoot = releasedTreeRoot(groupAddress);
+        long releaseOrder = tree.seekLast(releasedRoot, cursor) ? cursor.keyLow() + 1 : 0;
+        long recordAddress = PendingEntries.createReleasedRecord(cache, id, releaseOrder, deliveryCount);
+        Memory.putLong(groupAddress + RELEASED_ROOT_OFFSET, tree.insert(releasedRoot, 0, releaseOrder, recordAddress));
+        long pendingRootFieldAddress = groupAddress + PENDING_ROOT_OFFSET;
+        Memory.putLong(
+                pendingRootFieldAddress,
+                tree.insert(Memory.getLong(pendingRootFieldAddress), id.ms(), id.seq(), recordAddress));
     }
 
     StreamGroup pointAt(long newBlockAddress) {
@@ -92,6 +115,23 @@ public final class StreamGroup {
     /// An iterator over all pending entries of the group. All calls return the same object.
     public PendingEntries pendingEntries() {
         return pendingEntries.openAll(pendingTreeRoot());
+    }
+
+    /// How many of the pending entries were released, so that they have no consumer.
+    public long releasedCount() {
+        return CountedTree.count(releasedTreeRoot(blockAddress));
+    }
+
+    /// Visits the released entries, in the order in which they were released.
+    public void forEachReleasedEntry(ReleasedEntryVisitor visitor) {
+        var cursor = new TreeCursor();
+        for (boolean hasEntry = cursor.seekFirst(releasedTreeRoot(blockAddress)); hasEntry; hasEntry = cursor.next()) {
+            visitor.visit(PendingEntries.releasedId(cursor.item()), PendingEntries.deliveryCount(cursor.item()));
+        }
+    }
+
+    static long releasedTreeRoot(long blockAddress) {
+        return Memory.getLong(blockAddress + RELEASED_ROOT_OFFSET);
     }
 
     public int consumerCount() {

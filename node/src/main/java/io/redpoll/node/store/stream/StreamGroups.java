@@ -136,7 +136,11 @@ public final class StreamGroups {
         stream.countChange();
         lowerEarliestDelivery(group, deliveredMs);
         long groupPendingRoot = group.pendingTreeRoot();
-        if (tree.find(groupPendingRoot, ms, seq, CountedTree.NO_ITEM, cursor)) {
+        boolean isPending = tree.find(groupPendingRoot, ms, seq, CountedTree.NO_ITEM, cursor);
+        if (isPending && PendingEntries.isReleased(cursor.item())) {
+            acknowledge(group, ms, seq); // its record has another size
+            groupPendingRoot = group.pendingTreeRoot();
+        } else if (isPending) {
             long recordAddress = cursor.item();
             long previousConsumerAddress = PendingEntries.consumerBlock(recordAddress);
             PendingEntries.writeRecord(recordAddress, consumer.blockAddress(), deliveredMs, deliveryCount);
@@ -151,6 +155,14 @@ public final class StreamGroups {
                 group.blockAddress() + StreamGroup.PENDING_ROOT_OFFSET,
                 tree.insert(groupPendingRoot, ms, seq, recordAddress));
         addPendingToConsumer(consumer.blockAddress(), ms, seq, recordAddress);
+    }
+
+    /// Makes an entry pending without a consumer, after all that were released before.
+    public void release(StreamGroup group, StreamId id, long deliveryCount) {
+        acknowledge(group, id.ms(), id.seq());
+        StreamGroup.addReleasedEntry(cache, tree, cursor, group.blockAddress(), id, deliveryCount);
+        lowerEarliestDelivery(group, 0);
+        stream.countChange();
     }
 
     /// Records another delivery to the same consumer.
@@ -197,8 +209,15 @@ public final class StreamGroups {
             return false;
         }
         Memory.putLong(pendingRootFieldAddress, groupPendingRoot);
-        removePendingFromConsumer(PendingEntries.consumerBlock(recordAddress), ms, seq);
-        cache.free(recordAddress, PendingEntries.RECORD_BYTES);
+        if (PendingEntries.isReleased(recordAddress)) {
+            long releasedRoot = StreamGroup.releasedTreeRoot(groupAddress);
+            Memory.putLong(
+                    groupAddress + StreamGroup.RELEASED_ROOT_OFFSET,
+                    tree.remove(releasedRoot, 0, PendingEntries.releaseOrder(recordAddress), CountedTree.NO_ITEM));
+        } else {
+            removePendingFromConsumer(PendingEntries.consumerBlock(recordAddress), ms, seq);
+        }
+        PendingEntries.freeRecord(cache, recordAddress);
         stream.countChange();
         return true;
     }

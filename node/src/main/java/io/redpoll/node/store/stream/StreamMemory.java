@@ -59,8 +59,13 @@ public final class StreamMemory {
         long consumerListAddress = Memory.getLong(groupAddress + StreamGroup.CONSUMERS_OFFSET);
         long bytes =
                 SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(groupAddress)) + AddressList.bytes(consumerListAddress);
+        long releasedRoot = StreamGroup.releasedTreeRoot(groupAddress);
+        long releasedCount = CountedTree.count(releasedRoot);
+        long ownedCount = CountedTree.count(groupPendingRoot) - releasedCount;
         bytes += CountedTree.allocatedBytes(groupPendingRoot)
-                + CountedTree.count(groupPendingRoot) * SizeClass.roundUpToBlockBytes(PendingEntries.RECORD_BYTES);
+                + ownedCount * SizeClass.roundUpToBlockBytes(PendingEntries.RECORD_BYTES);
+        bytes += CountedTree.allocatedBytes(releasedRoot)
+                + releasedCount * SizeClass.roundUpToBlockBytes(PendingEntries.RELEASED_RECORD_BYTES);
         for (int i = 0; i < AddressList.count(consumerListAddress); i++) {
             long consumerAddress = AddressList.at(consumerListAddress, i);
             bytes += SizeClass.roundUpToBlockBytes(NamedBlocks.bytes(consumerAddress))
@@ -90,8 +95,9 @@ public final class StreamMemory {
     static void freeGroup(SlabCache cache, long groupAddress) {
         var cursor = new TreeCursor();
         for (boolean hasEntry = cursor.seekFirst(pendingTreeRoot(groupAddress)); hasEntry; hasEntry = cursor.next()) {
-            cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
+            PendingEntries.freeRecord(cache, cursor.item());
         }
+        CountedTree.free(cache, StreamGroup.releasedTreeRoot(groupAddress));
         CountedTree.free(cache, pendingTreeRoot(groupAddress));
         long consumerListAddress = Memory.getLong(groupAddress + StreamGroup.CONSUMERS_OFFSET);
         for (int i = 0; i < AddressList.count(consumerListAddress); i++) {
@@ -169,6 +175,11 @@ public final class StreamMemory {
         }
         Memory.putLong(copyAddress + StreamGroup.PENDING_ROOT_OFFSET, groupPendingRoot);
         Memory.putLong(copyAddress + StreamGroup.CONSUMERS_OFFSET, copiedConsumers);
+        Memory.putLong(copyAddress + StreamGroup.RELEASED_ROOT_OFFSET, 0);
+        new StreamGroup()
+                .pointAt(groupAddress)
+                .forEachReleasedEntry((id, deliveryCount) ->
+                        StreamGroup.addReleasedEntry(cache, tree, cursor, copyAddress, id, deliveryCount));
         return copyAddress;
     }
 

@@ -9,7 +9,7 @@ import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MemoryCeiling;
 
 /// For defragmentation, moves the parts of one stream at a time: first its chunks, then each group with its
-/// consumers and their pending entries, and then each producer with its ids.
+/// consumers, their pending entries and its released entries, and then each producer with its ids.
 ///
 /// The stream may change between two steps. Some parts are then skipped or visited twice, which does no harm.
 public final class StreamMover {
@@ -101,9 +101,7 @@ public final class StreamMover {
     private void moveConsumer(long groupBlock) {
         long consumerListAddress = Memory.getLong(groupBlock + StreamGroup.CONSUMERS_OFFSET);
         if (consumerIndex >= AddressList.count(consumerListAddress)) {
-            groupIndex++;
-            consumerIndex = BEFORE_FIRST;
-            resumeRank = 0;
+            moveReleasedEntries(groupBlock);
             return;
         }
         long consumerAddress = AddressList.at(consumerListAddress, consumerIndex);
@@ -124,6 +122,31 @@ public final class StreamMover {
         }
         consumerIndex++;
         resumeRank = 0;
+    }
+
+    /// Moves one leaf of the group's released entries, or goes to the next group.
+    private void moveReleasedEntries(long groupAddress) {
+        long releasedRoot = StreamGroup.releasedTreeRoot(groupAddress);
+        if (resumeRank >= CountedTree.count(releasedRoot)) {
+            groupIndex++;
+            consumerIndex = BEFORE_FIRST;
+            resumeRank = 0;
+            return;
+        }
+        releasedRoot = tree.defragmentPathToRank(mover, releasedRoot, resumeRank);
+        Memory.putLong(groupAddress + StreamGroup.RELEASED_ROOT_OFFSET, releasedRoot);
+        long groupPendingRoot = Memory.getLong(groupAddress + StreamGroup.PENDING_ROOT_OFFSET);
+        for (tree.seekRank(releasedRoot, resumeRank, cursor);
+                resumeRank < tree.rankAfterDefragmentedLeaf();
+                resumeRank++, cursor.next()) {
+            long record = cursor.item();
+            long newAddress = mover.moveIfEvacuating(record, PendingEntries.RELEASED_RECORD_BYTES);
+            if (newAddress != record) {
+                var id = PendingEntries.releasedId(newAddress);
+                replaceItemAtCursor(releasedRoot, record, newAddress);
+                tree.replaceItem(groupPendingRoot, id.ms(), id.seq(), record, newAddress);
+            }
+        }
     }
 
     /// Moves the records of the leaf that was moved last.
