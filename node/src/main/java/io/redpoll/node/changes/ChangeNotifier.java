@@ -6,6 +6,7 @@ import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
+import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
@@ -114,6 +115,11 @@ public final class ChangeNotifier {
         recordChangedKey(database, key);
     }
 
+    /// Names the fields of a hash to which the last event applies. Only notifications use them.
+    public void onFieldsOfEvent(int database, Slice key, Event event, FieldNames fields) {
+        notificationObserver.onFieldsOfEvent(database, key, event, fields);
+    }
+
     /// Counts and reports an expired or evicted key.
     public void beforeRemoval(int database, Slice key, Removal cause) {
         if (cause == Removal.EXPIRED) {
@@ -131,13 +137,19 @@ public final class ChangeNotifier {
         }
     }
 
+    /// Counts keys and hash fields whose removal a command reports itself.
+    public void countExpired(int keyCount, int fieldCount) {
+        counters.expiredKeys.add(keyCount);
+        counters.expiredHashFields.add(fieldCount);
+    }
+
     /// Counts and reports expired fields of a hash.
     ///
     /// @param removesKey whether these are its last fields
-    public void beforeFieldExpiry(int database, Slice key, int expiredFieldCount, boolean removesKey) {
-        counters.expiredHashFields.add(expiredFieldCount);
+    public void beforeFieldExpiry(int database, Slice key, FieldNames fields, boolean removesKey) {
+        counters.expiredHashFields.add(fields.count());
         for (var observer : allObservers) {
-            observer.beforeFieldExpiry(database, key, removesKey);
+            observer.beforeFieldExpiry(database, key, fields, removesKey);
         }
         recordChangedKey(database, key);
     }

@@ -2,6 +2,7 @@ package io.redpoll.node.changes;
 
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
+import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.BiPredicate;
@@ -67,7 +68,7 @@ public interface KeyspaceObserver {
     /// Called before expired fields of a hash are removed.
     ///
     /// @param removesKey whether these are its last fields
-    default void beforeFieldExpiry(int database, Slice key, boolean removesKey) {}
+    default void beforeFieldExpiry(int database, Slice key, FieldNames fields, boolean removesKey) {}
 
     /// Called before FLUSHDB or FLUSHALL.
     ///

@@ -3,6 +3,7 @@ package io.redpoll.node.changes;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.Notifier;
 import io.redpoll.node.store.Event;
+import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
 
@@ -39,14 +40,20 @@ final class NotificationObserver implements KeyspaceObserver {
         }
     }
 
+    /// See [ChangeNotifier#onFieldsOfEvent].
+    void onFieldsOfEvent(int database, Slice key, Event event, FieldNames fields) {
+        eventPublisher.publishFields(database, key, event, fields, /* isMatchingCostDeclared= */ true);
+    }
+
     @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
         publishRemoval(database, key, cause == Removal.EXPIRED ? Event.EXPIRED : Event.EVICTED);
     }
 
     @Override
-    public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
+    public void beforeFieldExpiry(int database, Slice key, FieldNames fields, boolean removesKey) {
         publishRemoval(database, key, Event.HEXPIRED);
+        eventPublisher.publishFields(database, key, Event.HEXPIRED, fields, /* isMatchingCostDeclared= */ false);
         if (removesKey) {
             publishRemoval(database, key, Event.DEL);
         }

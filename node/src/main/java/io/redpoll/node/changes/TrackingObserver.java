@@ -3,6 +3,7 @@ package io.redpoll.node.changes;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.store.Event;
+import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.BiPredicate;
@@ -37,7 +38,7 @@ final class TrackingObserver implements KeyspaceObserver {
     }
 
     @Override
-    public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
+    public void beforeFieldExpiry(int database, Slice key, FieldNames fields, boolean removesKey) {
         invalidate(key);
     }
 

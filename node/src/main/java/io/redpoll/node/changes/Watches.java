@@ -5,6 +5,7 @@ import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Transaction;
 import io.redpoll.node.store.Event;
+import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.NativeBytes;
@@ -118,7 +119,7 @@ public final class Watches implements KeyspaceObserver {
     }
 
     @Override
-    public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
+    public void beforeFieldExpiry(int database, Slice key, FieldNames fields, boolean removesKey) {
         markWatchersDirty(database, key, transaction -> !isMigrateTransaction(transaction));
     }
 

@@ -27,7 +27,19 @@ public enum EventClass {
     /// To channels named after the event, `__keyevent@0__:event`.
     KEYEVENT('E', 1 << 14),
 
-    KEY_MISS('m', 1 << 15);
+    KEY_MISS('m', 1 << 15),
+
+    /// The fields of a hash, to channels named after the key, `__subkeyspace@0__:key`.
+    SUBKEYSPACE('S', 1 << 16),
+
+    /// The fields of a hash, to channels named after the event, `__subkeyevent@0__:event`.
+    SUBKEYEVENT('T', 1 << 17),
+
+    /// To a channel for each field of a hash, `__subkeyspaceitem@0__:key` with a line feed and the field.
+    SUBKEYSPACE_ITEM('I', 1 << 18),
+
+    /// The fields of a hash, to channels named after both, `__subkeyspaceevent@0__:event|key`.
+    SUBKEYSPACE_EVENT('V', 1 << 19);
 
     private static final int LAST_BIT_OF_ALL_EVENTS_FLAG = 1 << 9;
 

@@ -15,7 +15,20 @@ public record EventClasses(int enabledClassBits) {
 
     /// Whether events of the class are published at all.
     public boolean publishes(EventClass eventClass) {
-        return has(eventClass) && (has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT));
+        return has(eventClass) && hasChannels();
+    }
+
+    /// Whether the set has any kind of channel.
+    public boolean hasChannels() {
+        return has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT) || hasSubkeyChannels();
+    }
+
+    /// Whether the set has a kind of channel that tells the fields of hashes.
+    public boolean hasSubkeyChannels() {
+        return has(EventClass.SUBKEYSPACE)
+                || has(EventClass.SUBKEYEVENT)
+                || has(EventClass.SUBKEYSPACE_ITEM)
+                || has(EventClass.SUBKEYSPACE_EVENT);
     }
 
     /// Shortens a result of [#toString()] as servers without arrays do, which show `A` even if `a` is missing.

@@ -339,6 +339,23 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
+    public void onFieldsOfEvent(int database, Slice key, Event event, FieldNames fields) {
+        notifier.onFieldsOfEvent(database, key, event, fields);
+    }
+
+    @Override
+    public void onExpiredAtOnce(int keyCount, int fieldCount) {
+        notifier.countExpired(keyCount, fieldCount);
+    }
+
+    @Override
+    public void onLookupByWrite(boolean isHit) {
+        counters.clearIfStatsWereReset();
+        counters.keyspaceHits += isHit ? 1 : 0;
+        counters.keyspaceMisses += isHit ? 0 : 1;
+    }
+
+    @Override
     public boolean needsBackPressure() {
         return notifications.isDeliveryBehind();
     }
@@ -368,6 +385,6 @@ final class Execution implements KeyChangeListener {
             expiredKeyAndFieldNameBytes += fields.name(i).length();
         }
         journaller.recordRemoval(database, key, fields);
-        notifier.beforeFieldExpiry(database, key, fields.count(), areAllFieldsExpired);
+        notifier.beforeFieldExpiry(database, key, fields, areAllFieldsExpired);
     }
 }

@@ -203,7 +203,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
         journaller.recordRemoval(database, key, fields);
-        notifier.beforeFieldExpiry(database, key, fields.count(), all);
+        notifier.beforeFieldExpiry(database, key, fields, all);
     }
 
     @Override

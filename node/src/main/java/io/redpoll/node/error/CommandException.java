@@ -6,8 +6,10 @@ import io.redpoll.node.store.OverflowException;
 import io.redpoll.node.store.StoreException;
 import io.redpoll.node.store.ValueTooLongException;
 import io.redpoll.node.store.WrongTypeException;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Arguments;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /// An error reply to the client, with the exact text that is sent. All such errors are defined in this file.
 ///
@@ -34,6 +36,14 @@ public final class CommandException extends RuntimeException {
     public static final CommandException NUMFIELDS_TO_SET_NOT_POSITIVE = error("invalid number of fields");
     public static final CommandException NUMFIELDS_MISMATCH =
             error("The `numfields` parameter must match the number of arguments");
+    public static final CommandException NUMFIELDS_INVALID =
+            error("numfields should be greater than 0 and match the provided number of fields");
+    public static final CommandException HGETEX_EXPIRY_CONFLICT =
+            error("Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified");
+    public static final CommandException NX_WITH_OTHER_CONDITION =
+            error("NX and XX, GT or LT options at the same time are not compatible");
+    public static final CommandException GT_LT_CONFLICT =
+            error("GT and LT options at the same time are not compatible");
     public static final CommandException NEGATIVE_EXPIRE = error("invalid expire time, must be >= 0");
     public static final CommandException MISSING_EXPIRE = error("missing expire time");
     public static final CommandException FXX_FNX_CONFLICT = error("Only one of FXX or FNX arguments can be specified");
@@ -344,6 +354,30 @@ public final class CommandException extends RuntimeException {
         return fromScriptError(text, false);
     }
 
+    /// An error that repeats arguments byte for byte. As in Redis, an argument ends at its first zero byte.
+    ///
+    /// @param format the error code and the message in ASCII, with `%s` for each argument
+    @SuppressWarnings("AnnotateFormatMethod") // the arguments are converted first
+    public static CommandException quoting(String format, Slice... arguments) {
+        return ofLatin1(format.formatted(Arrays.stream(arguments)
+                .map(argument -> quote(argument, Slice.TEXT_BYTES_MAX))
+                .toArray()));
+    }
+
+    /// The start of an argument in Latin-1, up to its first zero byte.
+    private static String quote(Slice argument, int bytesMax) {
+        var text = new StringBuilder();
+        for (int i = 0; i < Math.min(argument.length(), bytesMax) && argument.at(i) != 0; i++) {
+            text.append((char) (argument.at(i) & 0xff));
+        }
+        return text.toString();
+    }
+
+    /// EXPIRE or a similar command does not have this option.
+    public static CommandException unsupportedOption(Slice option) {
+        return quoting("ERR Unsupported option %s", option);
+    }
+
     /// The error of a script, whose text may be any bytes.
     ///
     /// @param text the error code and the message in Latin-1: one character for each byte
@@ -452,11 +486,11 @@ public final class CommandException extends RuntimeException {
         for (int i = 1; i < call.count() && argumentsPreview.length() < 128; i++) {
             argumentsPreview
                     .append('\'')
-                    .append(truncate(call.at(i).prefixAsText(4 * 128), 128 - argumentsPreview.length()))
+                    .append(quote(call.at(i), 128 - argumentsPreview.length()))
                     .append("' ");
         }
-        return error("unknown command '" + truncate(call.at(0).prefixAsText(4 * 128), 128)
-                + "', with args beginning with: " + argumentsPreview);
+        return ofLatin1(
+                "ERR unknown command '" + quote(call.at(0), 128) + "', with args beginning with: " + argumentsPreview);
     }
 
     /// The container has no subcommand of that name.

@@ -13,6 +13,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.BitOperation;
 import io.redpoll.node.store.Bits;
@@ -98,7 +99,7 @@ public final class BitmapCommands implements Family {
     /// Replies with the count; 0 if there is no key. As in Valkey 9, the end is optional and defaults to the string's
     /// end.
     void bitcount(Call call) {
-        if (call.count() > 5) {
+        if (call.count() > 5 || (call.count() == 3 && call.dialect().has(Behavior.BITCOUNT_REQUIRES_END))) {
             throw SYNTAX;
         }
         long start = call.count() > 2 ? call.longAt(2) : 0;

@@ -32,6 +32,7 @@ public final class DataFamilies {
                 new SortCommands(isClusterEnabled),
                 new ObjectCommands(() -> config.policy().tracksFrequency()),
                 new StringCommands(argumentBytesMax),
+                new BoundedCounterCommands(),
                 new CompareCommands(argumentBytesMax),
                 new BitmapCommands(argumentBytesMax),
                 new BitFieldCommands(argumentBytesMax),

@@ -18,7 +18,10 @@ final class Decimal {
     /// The range of a long double on x86, apart from 0. Smaller numbers round to 0, which Redis refuses.
     private static final BigDecimal MAGNITUDE_MIN = new BigDecimal("1.8226e-4951");
 
-    private static final BigDecimal MAGNITUDE_MAX = new BigDecimal("1.189731495357231765e4932");
+    static final BigDecimal MAGNITUDE_MAX = new BigDecimal("1.189731495357231765e4932");
+
+    /// Stands for `inf`. It stays out of range if any finite number is added.
+    private static final BigDecimal INFINITY = MAGNITUDE_MAX.scaleByPowerOfTen(1);
 
     /// As in Redis. Every sum is shorter.
     private static final int TEXT_LENGTH_MAX = 5119;
@@ -44,27 +47,48 @@ final class Decimal {
 
     /// Like [#sum(String, String)], of numbers that were parsed before.
     static String sum(BigDecimal left, BigDecimal right) {
-        var sum = left.add(right)
-                .setScale(DECIMAL_PLACES_MAX, RoundingMode.HALF_EVEN)
-                .stripTrailingZeros();
-        if (sum.abs().compareTo(MAGNITUDE_MAX) > 0) {
+        var sum = left.add(right);
+        if (isInfinite(left) || isInfinite(right) || isInfinite(sum)) {
             throw RESULT_NAN_OR_INFINITY;
         }
-        return sum.signum() == 0 ? "0" : sum.toPlainString();
+        return format(sum);
+    }
+
+    /// The shortest text form of a finite number.
+    static String format(BigDecimal number) {
+        var rounded =
+                number.setScale(DECIMAL_PLACES_MAX, RoundingMode.HALF_EVEN).stripTrailingZeros();
+        return rounded.signum() == 0 ? "0" : rounded.toPlainString();
+    }
+
+    /// Whether the number is beyond the range of a long double.
+    static boolean isInfinite(BigDecimal number) {
+        return number.abs().compareTo(MAGNITUDE_MAX) > 0;
     }
 
     /// Whether the text names an infinite number, as C's strtold reads it.
-    static boolean isInfinite(String text) {
+    private static boolean namesInfinity(String text) {
         return switch (Ascii.toLowerCase(text)) {
             case "inf", "+inf", "-inf", "infinity", "+infinity", "-infinity" -> true;
             default -> false;
         };
     }
 
+    /// Like [#parse(String)], with another error.
+    static BigDecimal parse(Slice number, CommandException errorIfInvalid) {
+        try {
+            return parse(text(number));
+        } catch (CommandException e) {
+            throw errorIfInvalid;
+        }
+    }
+
+    /// Parses a number, which may be [infinite][#isInfinite(BigDecimal)].
+    ///
     /// @throws CommandException if it is not a number
     static BigDecimal parse(String text) {
-        if (isInfinite(text)) {
-            throw RESULT_NAN_OR_INFINITY;
+        if (namesInfinity(text)) {
+            return text.startsWith("-") ? INFINITY.negate() : INFINITY;
         }
         if (text.chars().anyMatch(c -> c > 0x7F)) {
             throw NOT_A_FLOAT; // BigDecimal accepts the digits of all scripts

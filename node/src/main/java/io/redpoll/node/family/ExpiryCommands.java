@@ -73,14 +73,14 @@ public final class ExpiryCommands implements Family {
             } else if (options.is("LT")) {
                 onlyIfEarlier = true;
             } else {
-                throw CommandException.error("Unsupported option " + options.currentArgument());
+                throw CommandException.unsupportedOption(options.currentArgument());
             }
         }
         if (onlyIfNoExpiry && (onlyIfHasExpiry || onlyIfLater || onlyIfEarlier)) {
-            throw CommandException.error("NX and XX, GT or LT options at the same time are not compatible");
+            throw CommandException.NX_WITH_OTHER_CONDITION;
         }
         if (onlyIfLater && onlyIfEarlier) {
-            throw CommandException.error("GT and LT options at the same time are not compatible");
+            throw CommandException.GT_LT_CONFLICT;
         }
         long expiresAtMs = ExpiryParser.toUnixMs(call, call.longAt(2), form);
         long currentExpiryMs = call.keys().expiresAt(key);

@@ -14,6 +14,15 @@ final class ExpiryParser {
         return options.is("EX") || options.is("PX") || options.is("EXAT") || options.is("PXAT");
     }
 
+    /// Like [#isExpiryOption(Options)], for a command that may repeat its expiry option, but not give two different
+    /// ones.
+    ///
+    /// @param earlierIndex the index of the last expiry option so far; 0 if there is none
+    static boolean isFirstOrSameExpiryOption(Call call, Options options, int earlierIndex) {
+        return isExpiryOption(options)
+                && (earlierIndex == 0 || options.is(call.at(earlierIndex).toString()));
+    }
+
     /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
     ///
     /// @return milliseconds since 1970

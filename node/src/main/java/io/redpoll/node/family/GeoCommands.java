@@ -9,6 +9,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.platform.bytes.Slice;
@@ -125,8 +126,16 @@ public final class GeoCommands implements Family {
 
     static void replyPosition(Call call, double score) {
         call.reply().array(2);
-        call.reply().real(GeoUnit.formatCoordinate(GeoHash.decodeLongitude(score)));
-        call.reply().real(GeoUnit.formatCoordinate(GeoHash.decodeLatitude(score)));
+        replyCoordinate(call, GeoHash.decodeLongitude(score));
+        replyCoordinate(call, GeoHash.decodeLatitude(score));
+    }
+
+    private static void replyCoordinate(Call call, double degrees) {
+        if (call.dialect().has(Behavior.GEO_COORDINATES_ARE_SHORTEST)) {
+            call.reply().real(degrees);
+        } else {
+            call.reply().real(GeoUnit.formatCoordinate(degrees));
+        }
     }
 
     final Command geohash = reads("geohash key [member [member ...]]")
@@ -193,7 +202,9 @@ public final class GeoCommands implements Family {
     static double requireMemberScore(Call call, Slice member) {
         double score = call.sortedSets().score(member);
         if (Double.isNaN(score)) {
-            throw CommandException.NO_SUCH_GEO_MEMBER;
+            throw call.dialect().has(Behavior.GEO_ERROR_NAMES_MEMBER)
+                    ? CommandException.quoting("ERR member %s does not exist", member)
+                    : CommandException.NO_SUCH_GEO_MEMBER;
         }
         return score;
     }

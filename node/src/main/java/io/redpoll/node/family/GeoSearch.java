@@ -13,7 +13,6 @@ import static io.redpoll.node.error.CommandException.TOO_MANY_VERTICES;
 import static io.redpoll.node.error.CommandException.WIDTH_NOT_A_NUMBER;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.Options;
@@ -468,7 +467,8 @@ final class GeoSearch {
             }
             result.sort();
             if (result.count() > 0) {
-                journalStoredResult(key, result);
+                // Another machine may compute slightly different distances.
+                JournalledElements.journalSortedSet(call, key, result);
             }
             call.reply().integer(result.storeAt(key, event));
         }
@@ -487,19 +487,5 @@ final class GeoSearch {
             }
         }
         return farthestDistance;
-    }
-
-    /// Journals the stored result instead of the search, because another machine may compute slightly different
-    /// distances.
-    private void journalStoredResult(Slice key, ScoredResult matches) {
-        var delRecord = call.journalAs(2);
-        delRecord.bulk(JournalKeywords.DEL);
-        delRecord.bulk(key);
-        var zaddRecords = new JournalledElements(call, JournalKeywords.ZADD, key, matches.count(), 2);
-        while (matches.next()) {
-            var journalRecord = zaddRecords.beginElement(matches.member());
-            journalRecord.real(matches.score());
-            journalRecord.bulk(matches.member());
-        }
     }
 }

@@ -48,7 +48,7 @@ public final class HashCommands implements Family {
                 createdCount++;
             }
         }
-        hash.finishChanges(Event.HSET);
+        hash.finishChanges(Event.HSET, new FieldRange(call, 2, call.count() / 2 - 1, 2));
         return createdCount;
     }
 
@@ -76,7 +76,7 @@ public final class HashCommands implements Family {
         boolean isNew = !hash.has(call.at(2));
         if (isNew) {
             hash.put(call.at(2), call.at(3));
-            hash.finishChanges(Event.HSET);
+            hash.finishChanges(Event.HSET, FieldRange.afterKey(call));
         }
         call.reply().integer(isNew ? 1 : 0);
     }
@@ -102,7 +102,7 @@ public final class HashCommands implements Family {
             throw CommandException.INCREMENT_OVERFLOW;
         }
         hash.putKeepingExpiry(call.at(2), call.scratch(Long.toString(sum)));
-        hash.finishChanges(Event.HINCRBY);
+        hash.finishChanges(Event.HINCRBY, FieldRange.afterKey(call));
         call.reply().integer(sum);
     }
 
@@ -114,18 +114,20 @@ public final class HashCommands implements Family {
 
     /// Replies with the sum; a missing field is 0. Journalled as HSET of the sum, or as HSETEX if the field expires.
     void hincrbyfloat(Call call) {
-        if (Decimal.isInfinite(Decimal.text(call.at(3)))) {
+        var increment = Decimal.parse(Decimal.text(call.at(3)));
+        if (Decimal.isInfinite(increment)) {
             throw CommandException.VALUE_NAN_OR_INFINITY;
         }
-        var increment = Decimal.parse(Decimal.text(call.at(3)));
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
         var oldValue = hash.get(call.at(2));
-        var sum = Decimal.sum(oldValue == null ? BigDecimal.ZERO : parseStoredDecimal(oldValue), increment);
+        var sum = Decimal.sum(
+                oldValue == null ? BigDecimal.ZERO : Decimal.parse(oldValue, CommandException.HASH_VALUE_NOT_A_FLOAT),
+                increment);
         var sumText = call.scratch(sum);
         boolean hasExpiry = hash.expiresAt(call.at(2)) >= 0;
         hash.putKeepingExpiry(call.at(2), sumText);
-        hash.finishChanges(Event.HINCRBYFLOAT);
+        hash.finishChanges(Event.HINCRBYFLOAT, FieldRange.afterKey(call));
         call.journalAs(hasExpiry ? 7 : 4).bulk(hasExpiry ? JournalKeywords.HSETEX : JournalKeywords.HSET);
         call.journalRecord().bulk(call.at(1));
         if (hasExpiry) {
@@ -136,14 +138,6 @@ public final class HashCommands implements Family {
         call.journalRecord().bulk(call.at(2));
         call.journalRecord().bulk(sumText);
         call.reply().bulk(sumText);
-    }
-
-    private static BigDecimal parseStoredDecimal(Slice value) {
-        try {
-            return Decimal.parse(Decimal.text(value));
-        } catch (CommandException e) {
-            throw CommandException.HASH_VALUE_NOT_A_FLOAT;
-        }
     }
 
     final Command hget = reads("hget key field", FAST)
@@ -170,15 +164,15 @@ public final class HashCommands implements Family {
         }
     }
 
-    /// Announces the size of a reply with the values of the fields, which are the arguments from `firstFieldIndex`
-    /// on. Called before the command changes the hash, because a reply that is too large is refused.
-    static void expectValuesReplySize(Call call, Hashes hash, int firstFieldIndex) {
+    /// Announces the size of a reply with the values of the fields. Called before the command changes the hash,
+    /// because a reply that is too large is refused.
+    static void expectValuesReplySize(Call call, Hashes hash, FieldRange fields) {
         long valueBytes = 0;
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            var value = hash.get(call.at(i));
+        for (int i = 0; i < fields.count(); i++) {
+            var value = hash.get(fields.name(i));
             valueBytes += value == null ? 0 : value.length();
         }
-        call.expectReplySize(valueBytes, call.count() - firstFieldIndex);
+        call.expectReplySize(valueBytes, fields.count());
     }
 
     final Command hgetall = reads("hgetall key")
@@ -419,14 +413,15 @@ public final class HashCommands implements Family {
     void hdel(Call call) {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int deletedCount = 0;
-        for (int i = 2; i < call.count(); i++) {
-            if (hash.remove(call.at(i))) {
-                deletedCount++;
+        var fields = new FieldRange(call, 2, call.count() - 2, 1);
+        var deletedFields = new ChangedFields(fields);
+        for (int i = 0; i < fields.count(); i++) {
+            if (hash.remove(fields.name(i))) {
+                deletedFields.add(i);
             }
         }
-        hash.finishChanges(Event.HDEL);
-        call.reply().integer(deletedCount);
+        hash.finishChanges(Event.HDEL, deletedFields);
+        call.reply().integer(deletedFields.count());
     }
 
     final Command hgetdel = writes("hgetdel key FIELDS numfields:integer field [field ...]", FAST)
@@ -437,15 +432,18 @@ public final class HashCommands implements Family {
 
     /// Replies with an array: for each field its value, or nil.
     void hgetdel(Call call) {
+        var fields = FieldSyntax.of(call).parseFields(call);
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int firstFieldIndex = HashExpiryCommands.parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        expectValuesReplySize(call, hash, firstFieldIndex);
-        call.reply().array(call.count() - firstFieldIndex);
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            replyValue(call, hash, call.at(i));
-            hash.remove(call.at(i));
+        expectValuesReplySize(call, hash, fields);
+        var deletedFields = new ChangedFields(fields);
+        call.reply().array(fields.count());
+        for (int i = 0; i < fields.count(); i++) {
+            replyValue(call, hash, fields.name(i));
+            if (hash.remove(fields.name(i))) {
+                deletedFields.add(i);
+            }
         }
-        hash.finishChanges(Event.HDEL);
+        hash.finishChanges(Event.HDEL, deletedFields);
     }
 }

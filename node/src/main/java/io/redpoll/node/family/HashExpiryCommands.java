@@ -11,9 +11,9 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
-import io.redpoll.node.command.Options;
-import io.redpoll.node.error.CommandException;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.store.Event;
+import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;
 import io.redpoll.platform.bytes.Slice;
@@ -23,8 +23,6 @@ import io.redpoll.platform.bytes.Slice;
 /// An expired field is never returned, even if it has not been removed yet. A field that gets an expiry time in the
 /// past is deleted, which is journalled as HDEL.
 public final class HashExpiryCommands implements Family {
-    private static final int FIRST_CONDITION_INDEX = 3;
-    private static final int CONDITIONS_MAX = 4;
 
     private static final String EXPIRY_SYNTAX =
             "EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds";
@@ -85,87 +83,101 @@ public final class HashExpiryCommands implements Family {
     }
 
     private static void setFieldExpiries(Call call, ExpiryForm form) {
+        var syntax = FieldSyntax.of(call);
+        var arguments = syntax.parseHexpire(call, form);
+        long expiresAtMs = syntax.expiresAtMs(call, arguments);
+        var fields = arguments.fields();
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        long expiresAtMs = toFieldExpiryMs(call, call.longAt(2), form);
-        int fieldsKeywordIndex = indexAfterConditions(call);
-        int firstFieldIndex =
-                parseFirstFieldIndex(call, fieldsKeywordIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
-        reserveMemoryForValueCopies(call, firstFieldIndex, expiresAtMs);
-        var changedFields = new Changed(call, firstFieldIndex);
-        call.reply().array(call.count() - firstFieldIndex);
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            long currentExpiryMs = hash.expiresAt(call.at(i));
+        reserveMemoryForValueCopies(call, fields, expiresAtMs);
+        var changedFields = new ChangedFields(fields);
+        call.reply().array(fields.count());
+        for (int i = 0; i < fields.count(); i++) {
+            long currentExpiryMs = hash.expiresAt(fields.name(i));
             if (currentExpiryMs == REPLY_NO_FIELD) {
                 call.reply().integer(REPLY_NO_FIELD);
-            } else if (!allConditionsHold(call, fieldsKeywordIndex, currentExpiryMs, expiresAtMs)) {
+            } else if (!conditionsHold(arguments, currentExpiryMs, expiresAtMs)) {
                 call.reply().integer(0);
             } else {
                 changedFields.add(i);
-                call.reply().integer(expireOrDeleteField(call, hash, call.at(i), expiresAtMs) ? 1 : REPLY_DELETED);
+                call.reply().integer(expireOrDeleteField(call, fields.name(i), expiresAtMs) ? 1 : REPLY_DELETED);
             }
         }
-        changedFields.journalAndNotifyExpiry(hash, expiresAtMs);
+        finishExpiryChanges(call, changedFields, expiresAtMs);
     }
 
-    /// The index after the conditions. A client may give one, but a Valkey master passes on several, such as XX GT.
-    private static int indexAfterConditions(Call call) {
-        int endIndex = Math.min(call.count(), FIRST_CONDITION_INDEX + (call.cannotBeRefused() ? CONDITIONS_MAX : 1));
-        int index = FIRST_CONDITION_INDEX;
-        while (index < endIndex && isCondition(call.at(index))) {
-            index++;
-        }
-        return index;
-    }
-
-    private static boolean isCondition(Slice word) {
-        return word.is("NX") || word.is("XX") || word.is("GT") || word.is("LT");
-    }
-
-    private static boolean allConditionsHold(
-            Call call, int fieldsKeywordIndex, long currentExpiryMs, long newExpiryMs) {
-        for (int i = FIRST_CONDITION_INDEX; i < fieldsKeywordIndex; i++) {
-            if (!conditionHolds(call.at(i), currentExpiryMs, newExpiryMs)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /// Reserves memory for the fields from `firstFieldIndex` on: a value is copied when it gets or loses its
-    /// expiry time.
-    private static void reserveMemoryForValueCopies(Call call, int firstFieldIndex, long expiresAtMs) {
+    /// Reserves memory for the values of the fields: a value is copied when it gets or loses its expiry time.
+    private static void reserveMemoryForValueCopies(Call call, FieldRange fields, long expiresAtMs) {
         var hash = call.hashes();
         long copiedBytes = 0;
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            boolean isCopied = (hash.expiresAt(call.at(i)) == Strings.NO_EXPIRY) != (expiresAtMs == Strings.NO_EXPIRY);
-            var value = isCopied ? hash.get(call.at(i)) : null;
+        for (int i = 0; i < fields.count(); i++) {
+            boolean isCopied =
+                    (hash.expiresAt(fields.name(i)) == Strings.NO_EXPIRY) != (expiresAtMs == Strings.NO_EXPIRY);
+            var value = isCopied ? hash.get(fields.name(i)) : null;
             copiedBytes += value == null ? 0 : value.length();
         }
         call.memory().reserveOffHeap(copiedBytes);
     }
 
     /// @param currentExpiryMs the field's current expiry time; [Strings#NO_EXPIRY] counts as later than any time
-    private static boolean conditionHolds(Slice condition, long currentExpiryMs, long newExpiryMs) {
-        boolean hasExpiry = currentExpiryMs != Strings.NO_EXPIRY;
-        if (condition.is("NX")) {
-            return !hasExpiry;
+    private static boolean conditionsHold(FieldArguments arguments, long currentExpiryMs, long newExpiryMs) {
+        if (currentExpiryMs == Strings.NO_EXPIRY) {
+            return !arguments.has(FieldOption.XX) && !arguments.has(FieldOption.GT);
         }
-        if (condition.is("LT")) {
-            return !hasExpiry || newExpiryMs < currentExpiryMs;
-        }
-        return hasExpiry && (condition.is("XX") || newExpiryMs > currentExpiryMs);
+        return !arguments.has(FieldOption.NX)
+                && (!arguments.has(FieldOption.GT) || newExpiryMs > currentExpiryMs)
+                && (!arguments.has(FieldOption.LT) || newExpiryMs < currentExpiryMs);
     }
 
     /// Sets the expiry time of an existing field, or deletes the field if the time is in the past. Returns whether the
     /// field now expires.
-    static boolean expireOrDeleteField(Call call, Hashes hash, Slice field, long expiresAtMs) {
+    private static boolean expireOrDeleteField(Call call, Slice field, long expiresAtMs) {
         if (expiresAtMs <= call.nowMs()) {
-            hash.remove(field);
+            call.hashes().removeForPastTime(field);
             return false;
         }
-        hash.expireAt(field, expiresAtMs);
+        call.hashes().expireAt(field, expiresAtMs);
         return true;
+    }
+
+    /// Reports and journals that fields were given an expiry time, or were deleted if that time has passed.
+    private static void finishExpiryChanges(Call call, FieldNames changedFields, long expiresAtMs) {
+        if (changedFields.count() == 0) {
+            return;
+        }
+        if (expiresAtMs <= call.nowMs()) {
+            call.hashes().finishChanges(eventForPastTime(call), changedFields);
+            journalHdel(call, changedFields);
+            return;
+        }
+        call.hashes().finishChanges(Event.HEXPIRE, changedFields);
+        var journalRecord = call.journalAs(5 + changedFields.count());
+        journalRecord.bulk(JournalKeywords.HPEXPIREAT);
+        journalRecord.bulk(call.at(1));
+        journalRecord.bulk(expiresAtMs);
+        journalCountedNames(call, changedFields);
+    }
+
+    private static Event eventForPastTime(Call call) {
+        return call.dialect().has(Behavior.PAST_TIME_EXPIRES) ? Event.HEXPIRED : Event.HDEL;
+    }
+
+    private static void journalHdel(Call call, FieldNames fields) {
+        call.journalAs(2 + fields.count()).bulk(JournalKeywords.HDEL);
+        call.journalRecord().bulk(call.at(1));
+        journalNames(call, fields);
+    }
+
+    private static void journalCountedNames(Call call, FieldNames fields) {
+        call.journalRecord().bulk(JournalKeywords.FIELDS);
+        call.journalRecord().bulk(fields.count());
+        journalNames(call, fields);
+    }
+
+    private static void journalNames(Call call, FieldNames fields) {
+        for (int i = 0; i < fields.count(); i++) {
+            call.journalRecord().bulk(fields.name(i));
+        }
     }
 
     final Command httl = reads("httl key" + FIELDS_SYNTAX, FAST)
@@ -174,7 +186,7 @@ public final class HashExpiryCommands implements Family {
             .tips("nondeterministic_output")
             .by(this::httl);
 
-    /// Replies with an array: for each field the seconds, rounded up; -1 if it does not expire, -2 if there is none.
+    /// Replies with an array: for each field the whole seconds; -1 if it does not expire, -2 if there is none.
     void httl(Call call) {
         replyExpiryTimes(call, call.nowOrWallClockMs(), 1000);
     }
@@ -211,14 +223,15 @@ public final class HashExpiryCommands implements Family {
     }
 
     private static void replyExpiryTimes(Call call, long originMs, int unitMs) {
+        var fields = FieldSyntax.of(call).parseFields(call);
         var hash = call.hashes();
         hash.open(call.at(1));
-        int firstFieldIndex = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        call.reply().array(call.count() - firstFieldIndex);
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            long expiresAtMs = hash.expiresAt(call.at(i));
-            call.reply()
-                    .integer(expiresAtMs < 0 ? expiresAtMs : Math.ceilDiv(Math.max(0, expiresAtMs - originMs), unitMs));
+        int roundingMs = call.dialect().has(Behavior.FIELD_TIMES_ARE_ROUNDED) ? unitMs / 2 : unitMs - 1;
+        call.reply().array(fields.count());
+        for (int i = 0; i < fields.count(); i++) {
+            long expiresAtMs = hash.expiresAt(fields.name(i));
+            long timeMs = Math.max(0, expiresAtMs - originMs);
+            call.reply().integer(expiresAtMs < 0 ? expiresAtMs : (timeMs + roundingMs) / unitMs);
         }
     }
 
@@ -229,16 +242,21 @@ public final class HashExpiryCommands implements Family {
 
     /// Replies with an array: for each field 1, or -1 if it had no expiry time, or -2 if there is no such field.
     void hpersist(Call call) {
+        var fields = FieldSyntax.of(call).parseFields(call);
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        int firstFieldIndex = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        reserveMemoryForValueCopies(call, firstFieldIndex, Strings.NO_EXPIRY);
-        call.reply().array(call.count() - firstFieldIndex);
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            long currentExpiryMs = hash.expiresAt(call.at(i));
-            call.reply().integer(hash.persist(call.at(i)) ? 1 : currentExpiryMs);
+        reserveMemoryForValueCopies(call, fields, Strings.NO_EXPIRY);
+        var changedFields = new ChangedFields(fields);
+        call.reply().array(fields.count());
+        for (int i = 0; i < fields.count(); i++) {
+            if (hash.persist(fields.name(i))) {
+                changedFields.add(i);
+                call.reply().integer(1);
+            } else {
+                call.reply().integer(hash.expiresAt(fields.name(i)));
+            }
         }
-        hash.finishChanges(Event.HPERSIST);
+        hash.finishChanges(Event.HPERSIST, changedFields);
     }
 
     final Command hgetex = writes("hgetex key [" + EXPIRY_SYNTAX + "|PERSIST]" + FIELDS_SYNTAX, FAST)
@@ -250,37 +268,39 @@ public final class HashExpiryCommands implements Family {
     /// Replies with an array: for each field its value, or nil. Journalled as HPEXPIREAT or HPERSIST of the changed
     /// fields.
     void hgetex(Call call) {
+        var syntax = FieldSyntax.of(call);
+        var arguments = syntax.parseHgetex(call);
+        var fields = arguments.fields();
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
-        var option = call.optionsFrom(2);
-        option.next();
-        boolean isPersist = option.is("PERSIST");
-        boolean hasExpiry = ExpiryParser.isExpiryOption(option);
-        long expiresAtMs = hasExpiry ? parseExpiryMs(call, option) : Strings.NO_EXPIRY;
-        int firstFieldIndex =
-                parseFirstFieldIndex(call, isPersist ? 3 : hasExpiry ? 4 : 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        long expiresAtMs = syntax.expiresAtMs(call, arguments);
+        boolean hasExpiry = expiresAtMs != Strings.NO_EXPIRY;
+        boolean isPersist = arguments.has(FieldOption.PERSIST);
         if (hasExpiry) {
             call.requireMemory(0);
         }
-        HashCommands.expectValuesReplySize(call, hash, firstFieldIndex);
+        HashCommands.expectValuesReplySize(call, hash, fields);
         if (hasExpiry || isPersist) {
-            reserveMemoryForValueCopies(call, firstFieldIndex, expiresAtMs);
+            reserveMemoryForValueCopies(call, fields, expiresAtMs);
         }
-        var changedFields = new Changed(call, firstFieldIndex);
-        call.reply().array(call.count() - firstFieldIndex);
-        for (int i = firstFieldIndex; i < call.count(); i++) {
-            HashCommands.replyValue(call, hash, call.at(i));
-            if (isPersist && hash.persist(call.at(i))) {
+        var changedFields = new ChangedFields(fields);
+        call.reply().array(fields.count());
+        for (int i = 0; i < fields.count(); i++) {
+            HashCommands.replyValue(call, hash, fields.name(i));
+            if (isPersist && hash.persist(fields.name(i))) {
                 changedFields.add(i);
-            } else if (hasExpiry && hash.has(call.at(i))) {
-                expireOrDeleteField(call, hash, call.at(i), expiresAtMs);
+            } else if (hasExpiry && hash.has(fields.name(i))) {
+                expireOrDeleteField(call, fields.name(i), expiresAtMs);
                 changedFields.add(i);
             }
         }
         if (hasExpiry) {
-            changedFields.journalAndNotifyExpiry(hash, expiresAtMs);
-        } else {
-            changedFields.journalAndNotify(hash, JournalKeywords.HPERSIST, Event.HPERSIST);
+            finishExpiryChanges(call, changedFields, expiresAtMs);
+        } else if (changedFields.count() > 0) {
+            hash.finishChanges(Event.HPERSIST, changedFields);
+            call.journalAs(4 + changedFields.count()).bulk(JournalKeywords.HPERSIST);
+            call.journalRecord().bulk(call.at(1));
+            journalCountedNames(call, changedFields);
         }
     }
 
@@ -297,105 +317,80 @@ public final class HashExpiryCommands implements Family {
     /// needs that no field exists, FXX that all do. Journalled without the condition, and with PXAT in place of EX,
     /// PX and EXAT.
     void hsetex(Call call) {
-        var arguments = new HsetexArguments(call);
+        var syntax = FieldSyntax.of(call);
+        var arguments = syntax.parseHsetex(call);
+        boolean keyExists = call.hashes().openForWrite(call.at(1));
+        if (arguments.has(keyExists ? FieldOption.NX : FieldOption.XX)) {
+            call.reply().integer(0);
+            return;
+        }
+        long expiresAtMs = syntax.expiresAtMs(call, arguments);
+        if (!fieldConditionHolds(call.hashes(), arguments)) {
+            call.reply().integer(0);
+            return;
+        }
+        setFields(call, arguments, expiresAtMs);
+        call.reply().integer(1);
+    }
+
+    private static boolean fieldConditionHolds(Hashes hash, FieldArguments arguments) {
+        boolean hasCondition = arguments.has(FieldOption.FNX) || arguments.has(FieldOption.FXX);
+        for (int i = 0; hasCondition && i < arguments.fields().count(); i++) {
+            if (hash.has(arguments.fields().name(i)) != arguments.has(FieldOption.FXX)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static void setFields(Call call, FieldArguments arguments, long expiresAtMs) {
         var hash = call.hashes();
-        boolean keyExists = hash.openForWrite(call.at(1));
-        boolean conditionHolds = arguments.conditionHolds(hash, keyExists);
-        if (conditionHolds) {
-            arguments.setFields(hash);
-        }
-        call.reply().integer(conditionHolds ? 1 : 0);
-    }
-
-    /// The index of the first field: after FIELDS, which is at `index`, and the number of fields.
-    ///
-    /// @throws CommandException if these are missing, or the number does not match the arguments
-    static int parseFirstFieldIndex(Call call, int index, CommandException errorIfNotPositive) {
-        if (index >= call.count() || !call.at(index).is("FIELDS")) {
-            throw CommandException.FIELDS_KEYWORD_MISSING;
-        }
-        if (index + 1 == call.count()) {
-            throw CommandException.wrongNumberOfArguments(call.command().name);
-        }
-        var numfields = call.at(index + 1);
-        if (!numfields.isLong() || numfields.toLong() < 1) {
-            throw errorIfNotPositive;
-        }
-        if (numfields.toLong() != call.count() - index - 2) {
-            throw CommandException.NUMFIELDS_MISMATCH;
-        }
-        return index + 2;
-    }
-
-    /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
-    static long parseExpiryMs(Call call, Options options) {
-        var form = ExpiryForm.fromCurrentOption(options);
-        if (!options.hasArgumentsLeft(1)) {
-            throw CommandException.MISSING_EXPIRE;
-        }
-        return toFieldExpiryMs(call, options.nextLong(), form);
-    }
-
-    /// Milliseconds since 1970.
-    private static long toFieldExpiryMs(Call call, long timeValue, ExpiryForm form) {
-        if (timeValue < 0) {
-            throw CommandException.NEGATIVE_EXPIRE;
-        }
-        long expiresAtMs = ExpiryParser.toUnixMs(call, timeValue, form);
-        if (expiresAtMs > Hashes.FIELD_EXPIRY_MS_MAX && !call.cannotBeRefused()) {
-            throw CommandException.invalidExpireTime(call.command().name);
-        }
-        return Math.min(expiresAtMs, Hashes.FIELD_EXPIRY_MS_MAX); // Valkey allows later times than Redis
-    }
-
-    /// The fields that a call changed, as they are journalled.
-    private static final class Changed {
-        private final Call call;
-        private final int[] argumentIndexes;
-        private int changedCount;
-
-        Changed(Call call, int firstFieldIndex) {
-            this.call = call;
-            this.argumentIndexes = new int[call.count() - firstFieldIndex];
-        }
-
-        void add(int argumentIndex) {
-            argumentIndexes[changedCount++] = argumentIndex;
-        }
-
-        /// Journals and reports that the fields were given an expiry time, or were deleted if that time has passed.
-        void journalAndNotifyExpiry(Hashes hash, long expiresAtMs) {
-            if (expiresAtMs <= call.nowMs()) {
-                journalAndNotify(hash, JournalKeywords.HDEL, Event.HDEL);
+        var fields = arguments.fields();
+        boolean hasExpiry = expiresAtMs != Strings.NO_EXPIRY;
+        for (int i = 0; i < fields.count(); i++) {
+            if (hasExpiry || arguments.has(FieldOption.KEEPTTL)) {
+                hash.putKeepingExpiry(fields.name(i), fields.value(i));
             } else {
-                journalAndNotify(hash, JournalKeywords.HPEXPIREAT, Event.HEXPIRE, expiresAtMs);
+                hash.put(fields.name(i), fields.value(i));
             }
         }
-
-        void journalAndNotify(Hashes hash, Slice command, Event event) {
-            journalAndNotify(hash, command, event, Strings.NO_EXPIRY);
+        for (int i = 0; hasExpiry && i < fields.count(); i++) {
+            if (hash.has(fields.name(i))) {
+                expireOrDeleteField(call, fields.name(i), expiresAtMs);
+            }
         }
+        boolean isInPast = hasExpiry && expiresAtMs <= call.nowMs();
+        hash.reportChanges(Event.HSET, fields);
+        if (hasExpiry && (!isInPast || call.dialect().has(Behavior.HSETEX_ALWAYS_SENDS_HEXPIRE))) {
+            hash.reportAdditionalEvent(Event.HEXPIRE, fields);
+        }
+        if (isInPast) {
+            hash.reportAdditionalEvent(eventForPastTime(call), fields);
+            hash.removeKeyIfEmpty();
+            journalHdel(call, fields);
+        } else {
+            journalHsetex(call, arguments, expiresAtMs);
+        }
+    }
 
-        private void journalAndNotify(Hashes hash, Slice command, Event event, long expiresAtMs) {
-            if (changedCount == 0) {
-                return;
-            }
-            hash.finishChanges(event);
-            boolean hasExpiry = expiresAtMs != Strings.NO_EXPIRY;
-            boolean hasFieldsKeyword = event != Event.HDEL;
-            var journalRecord = call.journalAs(2 + (hasExpiry ? 1 : 0) + (hasFieldsKeyword ? 2 : 0) + changedCount);
-            journalRecord.bulk(command);
-            journalRecord.bulk(call.at(1));
-            if (hasExpiry) {
-                journalRecord.bulk(expiresAtMs);
-            }
-            if (hasFieldsKeyword) {
-                journalRecord.bulk(JournalKeywords.FIELDS);
-                journalRecord.bulk(changedCount);
-            }
-            for (int i = 0; i < changedCount; i++) {
-                journalRecord.bulk(call.at(argumentIndexes[i]));
-            }
+    private static void journalHsetex(Call call, FieldArguments arguments, long expiresAtMs) {
+        var fields = arguments.fields();
+        boolean keepsExpiry = arguments.has(FieldOption.KEEPTTL);
+        boolean hasExpiry = expiresAtMs != Strings.NO_EXPIRY;
+        var journalRecord = call.journalAs(4 + (keepsExpiry ? 1 : 0) + (hasExpiry ? 2 : 0) + 2 * fields.count());
+        journalRecord.bulk(JournalKeywords.HSETEX);
+        journalRecord.bulk(call.at(1));
+        if (keepsExpiry) {
+            journalRecord.bulk(JournalKeywords.KEEPTTL);
+        }
+        if (hasExpiry) {
+            journalRecord.bulk(JournalKeywords.PXAT);
+            journalRecord.bulk(expiresAtMs);
+        }
+        journalRecord.bulk(JournalKeywords.FIELDS);
+        journalRecord.bulk(fields.count());
+        for (int i = fields.firstIndex(); i < fields.endIndex(); i++) {
+            journalRecord.bulk(call.at(i));
         }
     }
 }

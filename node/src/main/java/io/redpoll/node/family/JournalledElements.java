@@ -1,6 +1,8 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.JournalKeywords;
+import io.redpoll.node.store.ScoredResult;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
@@ -28,6 +30,17 @@ final class JournalledElements {
         this.key = key;
         this.elementCount = elementCount;
         this.argumentsPerElement = argumentsPerElement;
+    }
+
+    /// Journals a sorted set as DEL and ZADD, in place of the command that has computed it. Called before it is stored.
+    static void journalSortedSet(Call call, Slice key, ScoredResult members) {
+        StringCommands.journalDelete(call, key);
+        var zaddRecords = new JournalledElements(call, JournalKeywords.ZADD, key, members.count(), 2);
+        while (members.next()) {
+            var journalRecord = zaddRecords.beginElement(members.member());
+            journalRecord.real(members.score());
+            journalRecord.bulk(members.member());
+        }
     }
 
     /// Begins the next element; the caller then writes its words.

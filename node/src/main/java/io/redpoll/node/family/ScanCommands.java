@@ -55,7 +55,7 @@ public final class ScanCommands implements Family {
     /// The type code for a type name. An unknown name gets a code that matches no key.
     static int parseTypeFilter(Call call, Slice name) {
         if (call.dialect().has(Behavior.SCAN_REFUSES_UNKNOWN_TYPE) && Type.findByName(name) == Type.NONE) {
-            throw CommandException.error("unknown type name '" + name.prefixAsText(128) + "'");
+            throw CommandException.quoting("ERR unknown type name '%s'", name);
         }
         int type = Type.findByName(name);
         return type == Type.NONE ? UNKNOWN_TYPE : type;

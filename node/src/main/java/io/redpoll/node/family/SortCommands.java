@@ -271,9 +271,6 @@ public final class SortCommands implements Family {
     }
 
     private static double parseScore(Slice text) {
-        if (text.isEmpty()) {
-            return 0;
-        }
         double score = Doubles.parse(text.address(), text.length());
         if (Double.isNaN(score)) {
             throw CommandException.SORT_SCORE_NOT_A_NUMBER;

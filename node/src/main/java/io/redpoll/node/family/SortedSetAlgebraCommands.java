@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 public final class SortedSetAlgebraCommands implements Family {
     private static final int BYTES_HASHED_PER_STEP = 128;
 
-    private static final String OPTIONS_SYNTAX = "[WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]";
+    private static final String OPTIONS_SYNTAX = "[WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX|COUNT]";
     private static final String UNION_DIFF_COMPLEXITY =
             "O(N)+O(M*log(M)) where N is the number of members of all sets and M that of the result";
     private static final String INTER_COMPLEXITY =
@@ -44,7 +44,10 @@ public final class SortedSetAlgebraCommands implements Family {
     private enum Aggregate {
         SUM,
         MIN,
-        MAX
+        MAX,
+
+        /// The sum of the weights of the sets that have the member.
+        COUNT
     }
 
     /// A call's sources and options.
@@ -120,6 +123,8 @@ public final class SortedSetAlgebraCommands implements Family {
                 return Aggregate.MIN;
             } else if (options.is("MAX")) {
                 return Aggregate.MAX;
+            } else if (options.is("COUNT")) {
+                return Aggregate.COUNT;
             }
             throw SYNTAX;
         }
@@ -176,14 +181,15 @@ public final class SortedSetAlgebraCommands implements Family {
 
         /// Multiplies a score by the weight of its set. Zero times infinity counts as 0.
         private double weightedScore(int sourceIndex, double score) {
-            double weighted = weights.length == 0 ? score : weights[sourceIndex] * score;
+            double countedScore = aggregate == Aggregate.COUNT ? 1 : score;
+            double weighted = weights.length == 0 ? countedScore : weights[sourceIndex] * countedScore;
             return Double.isNaN(weighted) ? 0 : weighted;
         }
 
         /// Combines two scores as AGGREGATE asks. Infinity minus infinity counts as 0.
         private double aggregateScores(double one, double other) {
             return switch (aggregate) {
-                case SUM -> {
+                case SUM, COUNT -> {
                     double sum = one + other;
                     yield Double.isNaN(sum) ? 0 : sum;
                 }
@@ -232,6 +238,9 @@ public final class SortedSetAlgebraCommands implements Family {
         var algebraOptions = new AlgebraOptions(call, operation, 2, true);
         try (var result = call.sortedSets().beginResult()) {
             algebraOptions.computeInto(result);
+            if (algebraOptions.aggregate == Aggregate.COUNT) { // only Redis 8.8 could replay the command itself
+                JournalledElements.journalSortedSet(call, call.at(1), result);
+            }
             call.reply().integer(result.storeAt(call.at(1), event));
         }
     }

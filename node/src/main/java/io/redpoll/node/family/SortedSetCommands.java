@@ -15,6 +15,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.platform.bytes.Slice;
 
@@ -248,7 +249,10 @@ public final class SortedSetCommands implements Family {
 
     private static void replyRank(Call call, boolean fromEnd) {
         boolean withScore = call.count() > 3;
-        if (call.count() > 4 || (withScore && !call.at(3).is("WITHSCORE"))) {
+        if (call.count() > 4) {
+            throw CommandException.wrongNumberOfArguments(call.command().name);
+        }
+        if (withScore && !call.at(3).is("WITHSCORE")) {
             throw SYNTAX;
         }
         var sortedSet = call.sortedSets();

@@ -17,16 +17,18 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.WrongTypeException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Arguments;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Strings: plain bytes, numbers and counters.
 public final class StringCommands implements Family {
-    private static final String EXPIRY_SYNTAX =
+    static final String EXPIRY_SYNTAX =
             "EX seconds:integer|PX milliseconds:integer|EXAT unix-time-seconds:unix-time|PXAT"
                     + " unix-time-milliseconds:unix-time";
 
@@ -52,11 +54,17 @@ public final class StringCommands implements Family {
 
     /// Replies with the string, or nil if there is no key.
     void get(Call call) {
-        replyValue(call, call.at(1));
+        replyValue(call, call.strings().get(call.at(1)));
     }
 
-    private static void replyValue(Call call, Slice key) {
+    /// Reads the string that a write returns.
+    private static @Nullable Slice readOldValue(Call call, Slice key) {
         var value = call.strings().get(key);
+        call.dataAccess().reportLookupByWrite(key, value != null);
+        return value;
+    }
+
+    private static void replyValue(Call call, @Nullable Slice value) {
         if (value == null) {
             call.reply().nil();
         } else {
@@ -121,7 +129,7 @@ public final class StringCommands implements Family {
                 returnsOldValue = true;
             } else if (options.is("KEEPTTL") && expiryOptionIndex == 0) {
                 keepsExpiry = true;
-            } else if (ExpiryParser.isExpiryOption(options) && expiryOptionIndex == 0 && !keepsExpiry) {
+            } else if (ExpiryParser.isFirstOrSameExpiryOption(call, options, expiryOptionIndex) && !keepsExpiry) {
                 expiryOptionIndex = options.argumentIndex();
                 options.value();
             } else {
@@ -131,7 +139,7 @@ public final class StringCommands implements Family {
         long expiresAtMs = keepsExpiry ? KEEP_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
         var key = call.at(1);
         if (returnsOldValue) {
-            replyValue(call, key);
+            replyValue(call, readOldValue(call, key));
         }
         boolean isConditionUnmet = condition == null
                 ? (onlyIfMissing || onlyIfExists) && call.keys().exists(key) != onlyIfExists
@@ -154,7 +162,7 @@ public final class StringCommands implements Family {
     }
 
     /// Sets the value and journals the result. If the expiry time has passed, the key is deleted.
-    private static void setUntil(Call call, Slice key, Slice value, long expiresAtMs) {
+    static void setUntil(Call call, Slice key, Slice value, long expiresAtMs) {
         call.strings().set(key, value, expiresAtMs);
         if (expiresAtMs == NO_EXPIRY) {
             journalSet(call, 3, key, value);
@@ -163,10 +171,14 @@ public final class StringCommands implements Family {
         } else if (expiresAtMs <= call.nowMs()) {
             journalDelete(call, key);
         } else {
-            journalSet(call, 5, key, value);
-            call.journalRecord().bulk(JournalKeywords.PXAT);
-            call.journalRecord().bulk(expiresAtMs);
+            journalSetUntil(call, key, value, expiresAtMs);
         }
+    }
+
+    static void journalSetUntil(Call call, Slice key, Slice value, long expiresAtMs) {
+        journalSet(call, 5, key, value);
+        call.journalRecord().bulk(JournalKeywords.PXAT);
+        call.journalRecord().bulk(expiresAtMs);
     }
 
     static void journalKeepingExpiry(Call call, Slice key, Slice value) {
@@ -174,7 +186,7 @@ public final class StringCommands implements Family {
         call.journalRecord().bulk(JournalKeywords.KEEPTTL);
     }
 
-    private static void journalSet(Call call, int argumentCount, Slice key, Slice value) {
+    static void journalSet(Call call, int argumentCount, Slice key, Slice value) {
         var journalRecord = call.journalAs(argumentCount);
         journalRecord.bulk(JournalKeywords.SET);
         journalRecord.bulk(key);
@@ -236,7 +248,7 @@ public final class StringCommands implements Family {
 
     /// Replies with the old string, or nil if there was no key. Journalled as SET.
     void getset(Call call) {
-        replyValue(call, call.at(1));
+        replyValue(call, readOldValue(call, call.at(1)));
         setUntil(call, call.at(1), call.at(2), NO_EXPIRY);
     }
 
@@ -248,7 +260,7 @@ public final class StringCommands implements Family {
 
     /// Replies with the string, or nil if there was no key. Journalled as DEL.
     void getdel(Call call) {
-        replyValue(call, call.at(1));
+        replyValue(call, readOldValue(call, call.at(1)));
         if (call.keys().delete(call.at(1))) {
             journalDelete(call, call.at(1));
         }
@@ -269,7 +281,7 @@ public final class StringCommands implements Family {
         while (options.next()) {
             if (options.is("PERSIST") && expiryOptionIndex == 0) {
                 hasPersist = true;
-            } else if (ExpiryParser.isExpiryOption(options) && expiryOptionIndex == 0 && !hasPersist) {
+            } else if (ExpiryParser.isFirstOrSameExpiryOption(call, options, expiryOptionIndex) && !hasPersist) {
                 expiryOptionIndex = options.argumentIndex();
                 options.value();
             } else {
@@ -277,12 +289,12 @@ public final class StringCommands implements Family {
             }
         }
         var key = call.at(1);
-        if (call.strings().get(key) == null) {
-            call.reply().nil(); // as in Redis, whatever the time is
-            return;
+        if (call.dialect().has(Behavior.GETEX_CHECKS_TIME_FIRST)) {
+            ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
         }
-        long expiresAtMs = ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
-        replyValue(call, key);
+        var value = readOldValue(call, key);
+        long expiresAtMs = value == null ? NO_EXPIRY : ExpiryParser.parseUnixMsAt(call, expiryOptionIndex);
+        replyValue(call, value);
         if (hasPersist && call.keys().persist(key)) {
             var journalRecord = call.journalAs(2);
             journalRecord.bulk(JournalKeywords.PERSIST);
@@ -303,7 +315,7 @@ public final class StringCommands implements Family {
         call.reply().array(call.count() - 1);
         for (int i = 1; i < call.count(); i++) {
             try {
-                replyValue(call, call.at(i));
+                replyValue(call, call.strings().get(call.at(i)));
             } catch (WrongTypeException e) {
                 call.reply().nil();
             }
@@ -375,7 +387,7 @@ public final class StringCommands implements Family {
                 onlyIfExists = true;
             } else if (options.is("KEEPTTL") && expiryOptionIndex == 0) {
                 keepsExpiry = true;
-            } else if (ExpiryParser.isExpiryOption(options) && expiryOptionIndex == 0 && !keepsExpiry) {
+            } else if (ExpiryParser.isFirstOrSameExpiryOption(call, options, expiryOptionIndex) && !keepsExpiry) {
                 expiryOptionIndex = options.argumentIndex();
                 options.value();
             } else {
@@ -390,7 +402,12 @@ public final class StringCommands implements Family {
             }
         }
         for (int i = 2; i < pairsEndIndex; i += 2) {
-            setUntil(call, call.at(i), call.at(i + 1), expiresAtMs);
+            if (expiresAtMs > 0) {
+                call.strings().setExpiring(call.at(i), call.at(i + 1), expiresAtMs);
+                journalSetUntil(call, call.at(i), call.at(i + 1), expiresAtMs);
+            } else {
+                setUntil(call, call.at(i), call.at(i + 1), expiresAtMs);
+            }
         }
         call.reply().integer(1);
     }
@@ -517,7 +534,7 @@ public final class StringCommands implements Family {
         var old = call.strings().get(key);
         var sum = Decimal.sum(old == null ? "0" : Decimal.text(old), Decimal.text(call.at(2)));
         var value = call.scratch(sum);
-        call.strings().set(key, value, KEEP_EXPIRY, Event.INCRBYFLOAT);
+        call.strings().setNumber(key, value, Event.INCRBYFLOAT);
         journalKeepingExpiry(call, key, value);
         call.reply().bulk(value);
     }
@@ -580,8 +597,9 @@ public final class StringCommands implements Family {
             throw OFFSET_OUT_OF_RANGE;
         }
         var bytes = call.at(3);
+        long oldLength = call.strings().length(call.at(1)); // the type is checked before the size
         if (bytes.isEmpty()) {
-            call.reply().integer(call.strings().length(call.at(1)));
+            call.reply().integer(oldLength);
             return;
         }
         if (offset > Slice.VALUE_BYTES_MAX) {

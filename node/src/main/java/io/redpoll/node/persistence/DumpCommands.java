@@ -224,6 +224,7 @@ public final class DumpCommands implements Family {
 
     private static void storeValue(Call call, Slice key, Slice payload, long expiresAtMs, boolean isTtlRelative) {
         if (expiresAtMs != 0 && expiresAtMs <= call.nowMs()) {
+            call.dataAccess().countDiscardedWrite();
             if (call.keys().delete(key)) {
                 call.journalAs(2).bulk(JournalKeywords.DEL);
                 call.journalRecord().bulk(key);

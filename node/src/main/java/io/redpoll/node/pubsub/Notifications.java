@@ -1,6 +1,7 @@
 package io.redpoll.node.pubsub;
 
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Group;
 import io.redpoll.node.config.EventClass;
 import io.redpoll.node.config.EventClasses;
 import io.redpoll.node.store.Event;
@@ -18,7 +19,7 @@ public final class Notifications {
     /// Sets the classes of events that are published.
     public void setEnabledClasses(EventClasses classes) {
         enabledClasses = classes;
-        isEnabled = classes.has(EventClass.KEYSPACE) || classes.has(EventClass.KEYEVENT);
+        isEnabled = classes.hasChannels();
     }
 
     /// Whether any event may be published.
@@ -46,6 +47,20 @@ public final class Notifications {
             for (int i = 0; i < keyPositions.count(); i++) {
                 cost += channels.patternMatchingCost(call.at(keyPositions.positionOf(i)));
             }
+            if (command.isWrite && command.group() == Group.HASH && enabledClasses.hasSubkeyChannels()) {
+                cost += subkeyCost(call);
+            }
+        }
+        return cost;
+    }
+
+    /// The work for the messages about the fields of a hash. Each argument counts as a field with a message of its own.
+    private long subkeyCost(Call call) {
+        long costPerMessage = channels.patternMatchingCost(call.at(1)) + channels.keyspaceEventSubscriptionCount();
+        long cost = channels.deliveryQueueWaitCost(
+                call.argumentBytesFrom(2) + (long) call.count() * call.at(1).length());
+        for (int i = 2; i < call.count(); i++) {
+            cost += costPerMessage + channels.patternMatchingCost(call.at(i));
         }
         return cost;
     }
@@ -59,6 +74,11 @@ public final class Notifications {
     /// Whether the event must be published, and there may be subscribers.
     boolean shouldPublish(Event event) {
         return enabledClasses.publishes(event.eventClass) && event != Event.UNPUBLISHED && channels.hasSubscribers();
+    }
+
+    /// Like [#shouldPublish(Event)], for the messages about the fields of a hash.
+    boolean shouldPublishFields(Event event) {
+        return enabledClasses.hasSubkeyChannels() && shouldPublish(event);
     }
 
     /// Whether events are published on this kind of channel, such as keyspace or keyevent.

@@ -507,6 +507,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
+    public void onFieldsOfEvent(int database, Slice key, Event event, FieldNames fields) {
+        notifier.onFieldsOfEvent(database, key, event, fields);
+    }
+
+    @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
         throw new IllegalStateException("nothing expires while records are applied");
     }

@@ -88,16 +88,15 @@ public enum Event {
     /// A write for which Redis has no notification.
     UNPUBLISHED(EventClass.MODULE, ""),
 
-    /// The key has expired. Reported by
-    /// [KeyChangeListener#beforeRemoval(int, io.redpoll.platform.bytes.Slice, Removal)], not by a command.
+    /// The key has expired. A command reports it only for [io.redpoll.node.config.Behavior#PAST_TIME_EXPIRES].
     EXPIRED(EventClass.EXPIRED, "expired"),
-    /// The key was removed because memory was short. Reported like [#EXPIRED].
+    /// The key was removed because memory was short. Reported by [KeyChangeListener#beforeRemoval], not by a command.
     EVICTED(EventClass.EVICTED, "evicted"),
     /// A read did not find the key.
     KEYMISS(EventClass.KEY_MISS, "keymiss"),
     /// The key was created, by any command. Reported before the command's own event.
     NEW(EventClass.NEW_KEY, "new"),
-    /// The key got another value. Reported before the command's own event.
+    /// The key got another value. Reported before the command's own event, but after those of RENAME and COPY.
     OVERWRITTEN(EventClass.OVERWRITTEN, "overwritten"),
     /// The new value has another type. Reported after [#OVERWRITTEN].
     TYPE_CHANGED(EventClass.TYPE_CHANGED, "type_changed");

@@ -481,23 +481,43 @@ public final class Hashes {
         return true;
     }
 
-    /// Completes the changes of the current hash: reports them as one event, and removes the key if no field is left.
-    /// Does nothing if nothing was changed.
-    public void finishChanges(Event event) {
-        finishChanges(event, null);
+    /// Like [#remove(Slice)], for an existing field that gets an expiry time in the past. It counts as expired.
+    public void removeForPastTime(Slice name) {
+        remove(name);
+        access.countFieldExpiredAtOnce();
     }
 
-    /// Like [#finishChanges(Event)].
-    ///
-    /// @param extraEvent an additional event to report, or null
-    public void finishChanges(Event event, @Nullable Event extraEvent) {
-        if (changeCount == 0) {
-            return;
+    /// Completes the changes of the current hash: reports them as one event, and removes the key if no field is left.
+    /// Does nothing if nothing was changed.
+    public void finishChanges(Event event, FieldNames changedFields) {
+        if (changeCount > 0) {
+            reportChanges(event, changedFields);
+            removeKeyIfEmpty();
         }
+    }
+
+    /// Like [#finishChanges(Event, FieldNames)], for an event of the whole key.
+    public void finishChanges(Event event) {
+        if (changeCount > 0) {
+            access.reportChange(currentKey, event);
+            removeKeyIfEmpty();
+        }
+    }
+
+    /// The first step of [#finishChanges(Event, FieldNames)], for a command with several events.
+    public void reportChanges(Event event, FieldNames changedFields) {
         access.reportChange(currentKey, event);
-        if (extraEvent != null) {
-            access.reportEvent(currentKey, extraEvent);
-        }
+        access.reportFields(currentKey, event, changedFields);
+    }
+
+    /// Reports another event after [#reportChanges(Event, FieldNames)].
+    public void reportAdditionalEvent(Event event, FieldNames changedFields) {
+        access.reportEvent(currentKey, event);
+        access.reportFields(currentKey, event, changedFields);
+    }
+
+    /// The last step of [#finishChanges(Event, FieldNames)].
+    public void removeKeyIfEmpty() {
         if (count() == 0) {
             table.find(currentKey);
             table.removeFoundRecord();

@@ -36,6 +36,15 @@ public interface KeyChangeListener {
     /// this call comes before the command's own change, so that the journal gets a DEL first.
     void beforeRemoval(int database, Slice key, Removal reason);
 
+    /// Called after an event of a hash, with the fields to which it applies.
+    default void onFieldsOfEvent(int database, Slice key, Event event, FieldNames fields) {}
+
+    /// Called when a command has given an expiry time in the past to keys or hash fields that count as expired.
+    default void onExpiredAtOnce(int keyCount, int fieldCount) {}
+
+    /// Called when a write has looked up a value that it returns or computes from, which counts like a read.
+    default void onLookupByWrite(boolean isHit) {}
+
     /// Called after a read has cached its result in a string, at an offset in bytes.
     default void onResultCached(int database, Slice key, int offset, Slice bytes) {}
 

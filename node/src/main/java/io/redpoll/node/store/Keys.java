@@ -107,8 +107,7 @@ public final class Keys {
             return false;
         }
         if (atMs <= access.nowMs()) {
-            table.removeFoundRecord();
-            access.reportChange(key, Event.DEL);
+            access.removeForPastTime(key);
         } else {
             table.setExpiry(recordAddress, atMs);
             access.reportChange(key, Event.EXPIRE);
@@ -169,11 +168,7 @@ public final class Keys {
         }
         access.beforeStringCopy(renamedRecord);
         int type = KeyRecord.type(renamedRecord);
-        long replacedRecord = access.findForWrite(targetKey);
-        if (replacedRecord != 0) {
-            access.reportOverwrite(targetKey, replacedRecord, type);
-            table.removeFoundRecord();
-        }
+        int replacedType = removeReplacedValue(targetKey);
         long sourceRecord = table.find(sourceKey);
         table.find(targetKey);
         long targetRecord = table.createRecord(
@@ -192,7 +187,19 @@ public final class Keys {
         table.removeKeepingValue();
         access.reportChange(sourceKey, Event.RENAME_FROM);
         access.reportChange(targetKey, Event.RENAME_TO);
+        access.reportReplacedType(targetKey, replacedType, type);
         return true;
+    }
+
+    /// Removes a key without an event, and returns its type; [Type#NONE] if there is no key.
+    private int removeReplacedValue(Slice key) {
+        long recordAddress = access.findForWrite(key);
+        if (recordAddress == 0) {
+            return Type.NONE;
+        }
+        int type = KeyRecord.type(recordAddress);
+        table.removeFoundRecord();
+        return type;
     }
 
     /// Copies the value and the expiry time to another key, in any database, replacing any value there. Both slots are
@@ -200,7 +207,7 @@ public final class Keys {
     ///
     /// @return whether the key existed
     public boolean copy(Slice sourceKey, Slice targetKey, int toDatabase) {
-        long sourceRecord = access.findForWrite(sourceKey);
+        long sourceRecord = access.readSourceForWrite(sourceKey);
         if (sourceRecord == 0) {
             return false;
         }
@@ -209,6 +216,7 @@ public final class Keys {
         long expiresAt = KeyRecord.expiresAt(sourceRecord);
         int currentDatabase = access.database();
         access.selectDatabase(toDatabase);
+        int replacedType = removeReplacedValue(targetKey);
         putDeepCopy(
                 targetKey,
                 KeyRecord.kind(sourceRecord),
@@ -216,6 +224,7 @@ public final class Keys {
                 KeyRecord.valueLength(sourceRecord),
                 expiresAt);
         access.reportChange(targetKey, Event.COPY_TO);
+        access.reportReplacedType(targetKey, replacedType, KeyRecord.type(sourceRecord));
         access.selectDatabase(currentDatabase);
         return true;
     }
@@ -255,13 +264,8 @@ public final class Keys {
         return true;
     }
 
-    /// Copies a value's bytes, and all memory that they point to, to a key. Replaces any value there.
+    /// Copies a value's bytes, and all memory that they point to, to a key that does not exist.
     private void putDeepCopy(Slice key, int kind, long valueAddress, int length, long expiresAt) {
-        long replacedRecord = access.findForWrite(key);
-        if (replacedRecord != 0) {
-            access.reportOverwrite(key, replacedRecord, Encoding.typeOfKind(kind));
-            table.removeFoundRecord();
-        }
         table.find(key);
         long targetRecord = table.createRecord(key, kind, length, expiresAt);
         Memory.copy(valueAddress, KeyRecord.valueAddress(targetRecord), length);
@@ -297,11 +301,12 @@ public final class Keys {
         }
         var type = Type.ofCode(KeyRecord.type(recordAddress));
         long valueAddress = KeyRecord.valueAddress(recordAddress);
-        return type.encodingName(
+        var name = type.encodingName(
                 KeyRecord.encoding(recordAddress),
                 valueAddress,
                 KeyRecord.valueLength(recordAddress),
                 access.encodingLimits());
+        return EncodingNames.inDialect(name, recordAddress, access.dialect());
     }
 
     /// Sets the idle time of a key, in seconds. Does nothing if there is no key, or with an LFU policy.

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.config.KeyspaceConfig;
@@ -276,7 +277,44 @@ public abstract class RecordAccess {
     /// Like [#read(Slice, int)], for a command that stores a result computed from the value. An expired key is removed
     /// first, so that replicas, which do not expire keys themselves, get the same result.
     long readSourceForWrite(Slice key, int type) {
-        return requireType(findForWrite(key), type);
+        return requireType(readSourceForWrite(key), type);
+    }
+
+    /// Like [#readSourceForWrite(Slice, int)], for a value of any type.
+    long readSourceForWrite(Slice key) {
+        long recordAddress = findForWrite(key);
+        reportLookupByWrite(key, recordAddress != 0);
+        return recordAddress;
+    }
+
+    /// Counts a hit or a miss for a write that returns a value or computes from it, and reports a miss.
+    public void reportLookupByWrite(Slice key, boolean isHit) {
+        listener.onLookupByWrite(isHit);
+        if (!isHit) {
+            reportEvent(key, Event.KEYMISS);
+        }
+    }
+
+    /// Removes the found record, because the command has given its key an expiry time in the past.
+    void removeForPastTime(Slice key) {
+        table.removeFoundRecord();
+        if (dialect().has(Behavior.PAST_TIME_EXPIRES)) {
+            listener.onExpiredAtOnce(1, 0);
+            reportChange(key, Event.EXPIRED);
+        } else {
+            reportChange(key, Event.DEL);
+        }
+    }
+
+    void countFieldExpiredAtOnce() {
+        listener.onExpiredAtOnce(0, 1);
+    }
+
+    /// Notes that a value is not stored, because its expiry time is in the past.
+    public void countDiscardedWrite() {
+        if (dialect().has(Behavior.DISCARDED_WRITE_COUNTS_AS_EXPIRED)) {
+            listener.onExpiredAtOnce(1, 0);
+        }
     }
 
     /// The record of a key that will be changed, replaced or removed; 0 if there is none. Marks the key as used. An
@@ -411,6 +449,13 @@ public abstract class RecordAccess {
         }
     }
 
+    /// Names the fields of a hash to which the event that was just reported applies.
+    void reportFields(Slice key, Event event, FieldNames fields) {
+        if (reportsChanges) {
+            listener.onFieldsOfEvent(table.database().number, key, event, fields);
+        }
+    }
+
     /// Reports a new record as a new key, unless it follows [#markNextKeyAsReplacement()].
     void reportNewKey(Slice key) {
         if (!isReplacingKey) {
@@ -428,8 +473,15 @@ public abstract class RecordAccess {
     /// key, [KeyTable#createRecord] reports [Event#NEW].
     void reportOverwrite(Slice key, long recordAddress, int type) {
         if (reportsChanges) {
+            reportReplacedType(key, KeyRecord.type(recordAddress), type);
+        }
+    }
+
+    /// Reports that a key has got another value, unless `oldType` is [Type#NONE].
+    void reportReplacedType(Slice key, int oldType, int newType) {
+        if (oldType != Type.NONE) {
             reportEvent(key, Event.OVERWRITTEN);
-            if (KeyRecord.type(recordAddress) != type) {
+            if (oldType != newType) {
                 reportEvent(key, Event.TYPE_CHANGED);
             }
         }

@@ -68,7 +68,7 @@ public final class ScoredSources {
     }
 
     private void addSource(Slice key, boolean storesResult, boolean allowsSortedSet) {
-        long recordAddress = storesResult ? access.findForWrite(key) : access.read(key);
+        long recordAddress = storesResult ? access.readSourceForWrite(key) : access.read(key);
         if (sourceCount == sourceKinds.length) {
             sourceKinds = Arrays.copyOf(sourceKinds, 2 * sourceCount);
             sourceValueAddresses = Arrays.copyOf(sourceValueAddresses, 2 * sourceCount);

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.config.Behavior;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Numbers;
 import io.redpoll.platform.bytes.Slice;
@@ -51,23 +52,52 @@ public final class Strings {
             expiresAt = recordAddress == 0 ? NO_EXPIRY : KeyRecord.expiresAt(recordAddress);
         } else if (expiresAt != NO_EXPIRY && expiresAt <= access.nowMs()) {
             if (recordAddress != 0) {
-                table.removeFoundRecord();
-                access.reportChange(key, Event.DEL);
+                access.removeForPastTime(key);
             }
+            access.countDiscardedWrite();
             return;
         }
         if (recordAddress != 0) {
             access.reportOverwrite(key, recordAddress, Type.STRING);
         }
-        int length = value.length();
-        recordAddress = recordAddress == 0
-                ? table.createRecord(key, Type.STRING, length, expiresAt)
-                : table.replaceRecord(recordAddress, key, Type.STRING, length, expiresAt);
-        Memory.copy(value.address(), KeyRecord.valueAddress(recordAddress), length);
+        write(key, recordAddress, value, expiresAt);
         access.reportChange(key, event);
         if (expiresAtMs >= 0 && event != Event.RESTORE) {
             access.reportEvent(key, Event.EXPIRE);
         }
+    }
+
+    /// Like [#set(Slice, Slice, long)], for a key of MSETEX. If the time is in the past, the value is stored and
+    /// expires like any other.
+    public void setExpiring(Slice key, Slice value, long expiresAtMs) {
+        long recordAddress = access.findForWrite(key);
+        if (recordAddress != 0) {
+            access.reportOverwrite(key, recordAddress, Type.STRING);
+        }
+        write(key, recordAddress, value, expiresAtMs);
+        if (access.dialect().has(Behavior.MSETEX_SENDS_EXPIRE_FIRST)) {
+            access.reportEvent(key, Event.EXPIRE);
+            access.reportChange(key, Event.SET);
+        } else {
+            access.reportChange(key, Event.SET);
+            access.reportEvent(key, Event.EXPIRE);
+        }
+    }
+
+    /// Stores the new value of a counter. The expiry time stays, and the key does not count as overwritten.
+    public void setNumber(Slice key, Slice number, Event event) {
+        long recordAddress = findForWrite(key);
+        write(key, recordAddress, number, recordAddress == 0 ? NO_EXPIRY : KeyRecord.expiresAt(recordAddress));
+        access.reportChange(key, event);
+    }
+
+    /// @param foundRecord the key's record, which was just found; 0 if there is none
+    private void write(Slice key, long foundRecord, Slice value, long expiresAtMs) {
+        int length = value.length();
+        long recordAddress = foundRecord == 0
+                ? table.createRecord(key, Type.STRING, length, expiresAtMs)
+                : table.replaceRecord(foundRecord, key, Type.STRING, length, expiresAtMs);
+        Memory.copy(value.address(), KeyRecord.valueAddress(recordAddress), length);
     }
 
     /// Length of the value in bytes; 0 if there is no key.

@@ -25,6 +25,7 @@ import io.redpoll.node.family.ArraySearchCommands;
 import io.redpoll.node.family.BitFieldCommands;
 import io.redpoll.node.family.BitmapCommands;
 import io.redpoll.node.family.BloomFilterCommands;
+import io.redpoll.node.family.BoundedCounterCommands;
 import io.redpoll.node.family.CompareCommands;
 import io.redpoll.node.family.ConfigCommands;
 import io.redpoll.node.family.ExpiryCommands;
@@ -170,6 +171,7 @@ public final class ModelNode implements AutoCloseable {
                 () -> elapsedNs);
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
+                new BoundedCounterCommands(),
                 new CompareCommands(() -> 512L << 20),
                 new BitmapCommands(() -> 512L << 20),
                 new BitFieldCommands(() -> 512L << 20),
