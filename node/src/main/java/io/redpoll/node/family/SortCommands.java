@@ -220,7 +220,9 @@ public final class SortCommands implements Family {
                 sortOptions.isAlpha || mustSort, sortOptions.isDescending, call.memory()::requireRoomForBuffer);
         boolean hasSucceeded = false;
         try {
-            loadElements(call, key, sortOptions.getPatterns.size(), rows);
+            if (type != Type.NONE) {
+                loadElements(call, key, sortOptions.getPatterns.size(), rows);
+            }
             if (!keepsStoredOrder) {
                 assignSortKeys(call, rows, mustSort ? null : sortOptions.byPattern, sortOptions.isAlpha || mustSort);
                 rows.sort();

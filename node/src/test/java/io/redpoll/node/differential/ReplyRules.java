@@ -19,7 +19,7 @@ final class ReplyRules {
     /// The script's hash in an error message. It is removed, because Valkey does not show it.
     private static final Pattern HASH_OF_SCRIPT = Pattern.compile(" script: [0-9a-f]{40}, on ");
 
-    private static final Pattern COMPUTES_DECIMALS = Pattern.compile("h?incrbyfloat|geo.*|b?z.*");
+    private static final Pattern COMPUTES_DECIMALS = Pattern.compile("h?incrbyfloat|increx|geo.*|b?z.*");
     private static final Pattern ORDERED_GEO = Pattern.compile("(?i).* (asc|desc)( .*)?");
     private static final Set<String> TIME_FIELDS = Set.of("inactive", "active-time");
 

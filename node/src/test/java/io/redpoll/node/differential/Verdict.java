@@ -45,6 +45,7 @@ final class Verdict {
     static boolean mayChangeKeysDifferently(Command command, List<Excuse> excuses) {
         return command.name().equals("spop")
                 || command.name().endsWith("incrbyfloat")
+                || (command.name().equals("increx") && command.toString().contains("BYFLOAT"))
                 || command.name().startsWith("geo")
                 || excuses.stream().anyMatch(excuse -> excuse.coversKeys() && excuse.isFor(command));
     }

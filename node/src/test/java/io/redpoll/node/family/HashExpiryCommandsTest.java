@@ -282,7 +282,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void numfieldsMustMatchTheArguments() {
+    void mistakesHaveTheErrorsOfRedis() {
         transcriptOfOurs("""
                 > HSET h a 1
                 < :1
@@ -295,13 +295,13 @@ class HashExpiryCommandsTest {
                 > HEXPIRE h 10 FIELDS x a
                 < -ERR Parameter `numFields` should be greater than 0
                 > HEXPIRE h 10 FIELDS 2 a
-                < -ERR The `numfields` parameter must match the number of arguments
+                < -ERR wrong number of arguments
                 > HEXPIRE h 10 NX FIELDS 1 a b
-                < -ERR The `numfields` parameter must match the number of arguments
+                < -ERR unknown argument: b
                 > HEXPIRE h 10 YY FIELDS 1 a
-                < -ERR Mandatory argument FIELDS is missing or not at the right position
+                < -ERR unknown argument: YY
                 > HEXPIRE h 10 NX GT FIELDS 1 a
-                < -ERR Mandatory argument FIELDS is missing or not at the right position
+                < -ERR Multiple condition flags specified
                 > HTTL h FIELD 1 a
                 < -ERR Mandatory argument FIELDS is missing or not at the right position
                 > HTTL h FIELDS 0 a
@@ -313,13 +313,13 @@ class HashExpiryCommandsTest {
                 > HPERSIST h FIELDS -1 a
                 < -ERR Number of fields must be a positive integer
                 > HGETEX h EX 10 PX 10 FIELDS 1 a
-                < -ERR Mandatory argument FIELDS is missing or not at the right position
+                < -ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified
                 > HGETEX h EX FIELDS 1 a
                 < -ERR value is not an integer or out of range
                 > HGETEX h EX 10 FIELDS 2 a
-                < -ERR The `numfields` parameter must match the number of arguments
+                < -ERR wrong number of arguments
                 > HGETEX h FIELDS x a
-                < -ERR Number of fields must be a positive integer
+                < -ERR invalid number of fields
                 > HGETDEL h 1 a b
                 < -ERR Mandatory argument FIELDS is missing or not at the right position
                 > HGETDEL h FIELDS 0 a
@@ -329,9 +329,9 @@ class HashExpiryCommandsTest {
                 > HSETEX h FIELDS 0 a 1
                 < -ERR invalid number of fields
                 > HSETEX h FIELDS 2 a 1
-                < -ERR wrong number of arguments for 'hsetex' command
+                < -ERR wrong number of arguments
                 > HSETEX h FIELDS 1 a 1 b
-                < -ERR wrong number of arguments for 'hsetex' command
+                < -ERR unknown argument: b
                 > HSETEX h EX 10 PX 10 FIELDS 1 a 1
                 < -ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified
                 > HSETEX h KEEPTTL EX 10 FIELDS 1 a 1

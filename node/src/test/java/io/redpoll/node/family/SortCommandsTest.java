@@ -1,6 +1,7 @@
 package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
+import static io.redpoll.node.Transcript.transcriptOfOurs;
 import static io.redpoll.node.Transcript.transcriptWith;
 
 import io.redpoll.node.TestServers;
@@ -24,10 +25,6 @@ class SortCommandsTest {
                 < []
                 > SORT l LIMIT 1 -1
                 < [$1.5, $3, $10]
-                > RPUSH numbers 2 "" -1
-                < :3
-                > SORT numbers
-                < [$-1, $, $2]
                 > RPUSH l text
                 < :5
                 > SORT l
@@ -134,5 +131,15 @@ class SortCommandsTest {
                     < -ERR GET option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.
                     """);
         }
+    }
+
+    @Test
+    void emptyElementIsNotANumber() {
+        transcriptOfOurs("""
+                > RPUSH l 2 ""
+                < :2
+                > SORT l
+                < -ERR One or more scores can't be converted into double
+                """);
     }
 }

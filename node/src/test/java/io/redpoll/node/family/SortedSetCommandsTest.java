@@ -184,7 +184,7 @@ class SortedSetCommandsTest {
                 > ZRANK k a SCORE
                 < -ERR syntax error
                 > ZRANK k a WITHSCORE x
-                < -ERR syntax error
+                < -ERR wrong number of arguments for 'zrank' command
                 """);
     }
 
@@ -268,6 +268,22 @@ class SortedSetCommandsTest {
                 < [$a, $b, $c]
                 > ZRANGE z 0 -1 LIMIT 1 1
                 < -ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX
+                """);
+    }
+
+    @Test
+    void aggregateCountAddsTheWeightsOfTheSources() {
+        transcriptOfOurs("""
+                > ZADD a 5 x 7 y
+                < :2
+                > SADD b y z
+                < :2
+                > ZUNION 2 a b AGGREGATE COUNT
+                < [$x, $z, $y]
+                > ZINTERSTORE c 2 a b WEIGHTS 2 3 AGGREGATE COUNT
+                < :1
+                > ZSCORE c y
+                < $5
                 """);
     }
 }

@@ -261,4 +261,72 @@ class NotificationsTest {
                 < +OK
                 """);
     }
+
+    @Test
+    void subkeyChannelsNameTheChangedFields() {
+        transcriptOfOurs("""
+                > CONFIG SET notify-keyspace-events hSTV
+                < +OK
+                s> PSUBSCRIBE __sub*
+                s< [$psubscribe, $__sub*, :1]
+                > HSET h a 1 bc 2
+                < :2
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hset|1:a,2:bc]
+                s< [$pmessage, $__sub*, $__subkeyevent@0__:hset, $1:h|1:a,2:bc]
+                s< [$pmessage, $__sub*, $__subkeyspaceevent@0__:hset|h, $1:a,2:bc]
+                > HDEL h missing bc
+                < :1
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hdel|2:bc]
+                s< [$pmessage, $__sub*, $__subkeyevent@0__:hdel, $1:h|2:bc]
+                s< [$pmessage, $__sub*, $__subkeyspaceevent@0__:hdel|h, $2:bc]
+                > HDEL h missing
+                < :0
+                > CONFIG SET notify-keyspace-events ""
+                < +OK
+                """);
+    }
+
+    @Test
+    void subkeyChannelsFollowTheExpiryOfFields() {
+        transcriptOfOurs("""
+                > CONFIG SET notify-keyspace-events hS
+                < +OK
+                s> PSUBSCRIBE __sub*
+                s< [$psubscribe, $__sub*, :1]
+                > HSETEX h EX 100 FIELDS 2 a 1 b 2
+                < :1
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hset|1:a,1:b]
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hexpire|1:a,1:b]
+                > HPERSIST h FIELDS 2 a c
+                < [:1, :-2]
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hpersist|1:a]
+                > HEXPIRE h 100 NX FIELDS 2 a b
+                < [:1, :0]
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hexpire|1:a]
+                > HGETDEL h FIELDS 1 b
+                < [$2]
+                s< [$pmessage, $__sub*, $__subkeyspace@0__:h, $hdel|1:b]
+                > CONFIG SET notify-keyspace-events ""
+                < +OK
+                """);
+    }
+
+    @Test
+    void eachFieldHasAChannelOfItsOwn() {
+        transcriptOfOurs("""
+                > CONFIG SET notify-keyspace-events hI
+                < +OK
+                s> PSUBSCRIBE __sub*
+                s< [$psubscribe, $__sub*, :1]
+                > HSET h a 1 b 2
+                < :2
+                s< [$pmessage, $__sub*, $__subkeyspaceitem@0__:h\\na, $hset]
+                s< [$pmessage, $__sub*, $__subkeyspaceitem@0__:h\\nb, $hset]
+                > HINCRBY h b 1
+                < :3
+                s< [$pmessage, $__sub*, $__subkeyspaceitem@0__:h\\nb, $hincrby]
+                > CONFIG SET notify-keyspace-events ""
+                < +OK
+                """);
+    }
 }

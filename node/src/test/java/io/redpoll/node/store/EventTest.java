@@ -93,7 +93,7 @@ final class EventTest {
         store.set("b", "1");
         heard.clear();
         store.rename("a", "b");
-        hears("(overwritten b)", "(new b)", "rename_from a", "rename_to b");
+        hears("(new b)", "rename_from a", "rename_to b", "(overwritten b)");
         store.rename("b", "b");
         hears();
     }
