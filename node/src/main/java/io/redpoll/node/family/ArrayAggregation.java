@@ -84,11 +84,11 @@ enum ArrayAggregation {
         }
         double sign = text.at(0) == '-' ? -1 : 1;
         try {
-            var digits = Decimal.text(text);
-            if (Decimal.isInfinite(digits)) {
+            var number = Decimal.parse(Decimal.text(text));
+            if (Decimal.isInfinite(number)) {
                 return LongDouble.of(sign * Double.POSITIVE_INFINITY);
             }
-            var number = Decimal.parse(digits);
+
             return number.signum() == 0 ? LongDouble.of(Math.copySign(0, sign)) : LongDouble.of(number);
         } catch (CommandException notANumber) {
             return null;
