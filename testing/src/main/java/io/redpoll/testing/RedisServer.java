@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// An installed redis-server with its own data directory, for comparisons.
 public final class RedisServer implements AutoCloseable {
@@ -20,19 +21,28 @@ public final class RedisServer implements AutoCloseable {
     /// @param directives the configuration, in the format of the command line
     /// @throws IOException if the server does not start; the message contains its log
     public RedisServer(Path directory, String... directives) throws IOException {
-        this("redis-server", directory, directives);
+        this("redis-server", directory, withDebugCommand(directives));
     }
 
     /// Like [#RedisServer(Path, String...)], with another program.
     ///
     /// @param program name or path of a server that takes Redis's directives
     public static RedisServer of(String program, Path directory, String... directives) throws IOException {
+        return new RedisServer(program, directory, withDebugCommand(directives));
+    }
+
+    /// Like [#of], without `enable-debug-command`, which Redis 6 refuses.
+    static RedisServer withoutDebugCommand(String program, Path directory, String... directives) throws IOException {
         return new RedisServer(program, directory, directives);
     }
 
+    private static String[] withDebugCommand(String... directives) {
+        return Stream.concat(Stream.of("--enable-debug-command", "yes"), Stream.of(directives))
+                .toArray(String[]::new);
+    }
+
     private RedisServer(String program, Path directory, String... directives) throws IOException {
-        var words = new ArrayList<>(
-                List.of(program, "--port", Integer.toString(port), "--save", "", "--enable-debug-command", "yes"));
+        var words = new ArrayList<>(List.of(program, "--port", Integer.toString(port), "--save", ""));
         words.addAll(List.of(directives));
         var log = directory.resolve("redis.log");
         process = new ProcessBuilder(words)

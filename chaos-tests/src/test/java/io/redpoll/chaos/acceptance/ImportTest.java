@@ -14,17 +14,24 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.Rotates;
+import io.redpoll.testing.Rotation;
+import io.redpoll.testing.SampleData;
+import io.redpoll.testing.ServerRelease;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// `cluster-cli import` copies the data of a real redis-server.
 @ExtendWith(ServersOfATest.class)
@@ -45,12 +52,15 @@ class ImportTest {
     }
 
     private static List<String> importFrom(RedisServer redis, ClusterServer target, String... options) {
-        var command = new ArrayList<>(List.of(
-                Programs.clusterCli(),
-                "import",
-                "--from",
-                "redis://:secret@127.0.0.1:" + redis.port(),
-                target.address()));
+        return importFrom("redis://:secret@127.0.0.1:" + redis.port(), target, options);
+    }
+
+    private static List<String> importWithoutPassword(RedisServer redis, ClusterServer target, String... options) {
+        return importFrom("redis://127.0.0.1:" + redis.port(), target, options);
+    }
+
+    private static List<String> importFrom(String url, ClusterServer target, String... options) {
+        var command = new ArrayList<>(List.of(Programs.clusterCli(), "import", "--from", url, target.address()));
         command.addAll(List.of(options));
         return command;
     }
@@ -84,6 +94,60 @@ class ImportTest {
             var replaced = run(importFrom(redis, target, "--replace"));
             assertEquals(0, replaced.code(), replaced.output());
             assertEquals(4L, to.ask("SCARD", "set"));
+        }
+    }
+
+    /// The newest Redis, and one other release unless the tier is full.
+    static Stream<ServerRelease> releases() {
+        var others = List.copyOf(EnumSet.complementOf(EnumSet.of(ServerRelease.REDIS_8_8)));
+        return Stream.concat(
+                Rotation.sample(List.of(ServerRelease.REDIS_8_8), 1).stream(), Rotation.sample(others, 1).stream());
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void copiesAndFollowsEveryTypeOfARelease(ServerRelease release, LocalServers servers) throws Exception {
+        var target = servers.startNode("--save", "");
+        var enter = servers.directory().resolve("enter");
+        try (var source =
+                release.start(Files.createDirectory(servers.directory().resolve("redis")))) {
+            SampleData.write(source.port(), "saved_");
+            var command = importWithoutPassword(source, target, "--follow", "--compare");
+            var imported =
+                    CompletableFuture.supplyAsync(() -> run(withEnter(enter, command)), Thread::startVirtualThread);
+            Await.until(
+                    "the first copy",
+                    WAIT_MAX,
+                    () -> imported.isDone() || Wire.ask(target, "GET", "saved_string") != null);
+            SampleData.write(source.port(), "streamed_");
+            Files.createFile(enter);
+
+            var outcome = imported.join();
+            assertEquals(0, outcome.code(), outcome.output());
+            SampleData.assertSameData(source.port(), target.port());
+        }
+    }
+
+    @Test
+    void keysOfModulesAreNamedBeforeAnythingIsCopied(LocalServers servers) throws Exception {
+        var target = servers.startNode("--save", "");
+        try (var source = ServerRelease.REDIS_8_8.start(
+                        Files.createDirectory(servers.directory().resolve("redis")));
+                var from = new Wire("127.0.0.1", source.port())) {
+            from.ask("MSET", "a", "1", "b", "2");
+            from.ask("VADD", "vectors", "VALUES", "2", "1", "2", "element");
+
+            var refused = run(importWithoutPassword(source, target));
+            assertEquals(1, refused.code(), refused.output());
+            assertTrue(
+                    refused.output().contains("'vectorset' in version 0 ('vectors' in database 0)"), refused.output());
+            assertEquals(0L, Wire.ask(target, "DBSIZE"));
+
+            var partial = run(importWithoutPassword(source, target, "--skip-module-keys"));
+            assertEquals(1, partial.code(), partial.output());
+            assertTrue(
+                    partial.output().contains("not imported: 1 keys of the module type vectorset"), partial.output());
+            assertEquals(2L, Wire.ask(target, "DBSIZE"));
         }
     }
 
