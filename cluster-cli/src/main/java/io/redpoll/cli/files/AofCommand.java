@@ -59,8 +59,13 @@ public final class AofCommand {
             @Parameters(paramLabel = "DIR", description = PATH_HELP) Path path,
             @Option(names = "--json", description = "Writes JSON.") boolean isJson) {
         var baseFileSink = new Base();
-        var config = LogDirectory.findConfig(path);
-        var checkResult = runCheck(config, baseFileSink);
+        var singleFile = LogDirectory.findSingleFile(path);
+        var checkedPath =
+                singleFile != null ? singleFile : LogDirectory.findConfig(path).aofDirectoryPath();
+        var checkResult = singleFile != null
+                ? AofCheck.checkSingleFile(LogDirectory.configForSingleFile(singleFile), Disk.system(), baseFileSink)
+                : runCheck(LogDirectory.findConfig(path), baseFileSink);
+        baseFileSink.contents.warnings().forEach(terminal::printWarning);
         if (isJson) {
             var json = Json.newObject()
                     .put("sound", checkResult.problems().isEmpty())
@@ -79,7 +84,7 @@ public final class AofCommand {
             terminal.printLine("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
                     .formatted(
                             checkResult.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
-                            config.aofDirectoryPath(),
+                            checkedPath,
                             Terminal.formatNumber(baseFileSink.contents.keyCount()),
                             Terminal.formatNumber(checkResult.commandCount()),
                             checkResult.incrementalFileCount(),

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The directory of an append-only file of several parts, found by its manifest.
 final class LogDirectory {
@@ -28,6 +29,24 @@ final class LogDirectory {
                     .formatted(path, manifests.isEmpty() ? "no *" + MANIFEST_SUFFIX : "several *" + MANIFEST_SUFFIX));
         }
         return configFromManifest(manifests.getFirst());
+    }
+
+    /// The append-only file of Redis 6 or older that a node would load; null if there is none.
+    ///
+    /// @param path that file, or its directory
+    static @Nullable Path findSingleFile(Path path) {
+        if (Files.isRegularFile(path)) {
+            return listManifests(path.resolveSibling("")).isEmpty() ? path : null;
+        }
+        var defaults = JournalConfig.defaults(path);
+        var file = path.resolve(defaults.aofFileName());
+        boolean hasManifest = !listManifests(path).isEmpty()
+                || !listManifests(defaults.aofDirectoryPath()).isEmpty();
+        return !hasManifest && Files.isRegularFile(file) ? file : null;
+    }
+
+    static JournalConfig configForSingleFile(Path file) {
+        return configFromManifest(file.resolveSibling(file.getFileName() + MANIFEST_SUFFIX));
     }
 
     private static JournalConfig configFromManifest(Path manifest) {

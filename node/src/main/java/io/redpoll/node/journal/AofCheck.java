@@ -44,6 +44,18 @@ public final class AofCheck {
             return resultForUnreadableFiles(
                     config.aofDirectoryPath() + " has no manifest that names a file: there is no log");
         }
+        return checkFilesOf(manifest, config, disk, sink);
+    }
+
+    /// Like [#checkAllFiles], for the one file of Redis 6 or older.
+    ///
+    /// @param config has the directory of that file as the directory of the log
+    public static Found checkSingleFile(JournalConfig config, Disk disk, CommandSink sink) {
+        var manifest = new Manifest(new Manifest.Entry(config.aofFileName(), 1), List.of(), List.of());
+        return checkFilesOf(manifest, config, disk, sink);
+    }
+
+    private static Found checkFilesOf(Manifest manifest, JournalConfig config, Disk disk, CommandSink sink) {
         var aofReader = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
         var problems = aofReader.warnings();
         try {
