@@ -10,6 +10,8 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,22 @@ class RedisStreamTest {
         var bytes = ours.ask("MEMORY USAGE s");
 
         assertTrue(Long.parseLong(bytes.substring(1)) < 1_000, bytes);
+    }
+
+    /// Without room for both, the old data is deleted before the new data is loaded.
+    @Test
+    void oldDataStaysIfALargeSnapshotHasKeysOfModules() throws IOException {
+        var link = master.nextLink().sendFile("\0\3old\1v");
+        awaitReply("$v", "GET old");
+        assertEquals("+OK", ours.ask("CONFIG SET maxmemory 1"));
+        var keysInSeparateParts = IntStream.range(1000, 3000).mapToObj(key -> "\u00fe\0" + "\0\4" + key + "\1v");
+        var moduleKey = "\7\4json\1\0";
+
+        link.send("*x\r\n");
+        master.nextLink().sendFile(keysInSeparateParts.collect(Collectors.joining()) + moduleKey);
+
+        Await.infoContains(ours, "replication", "'json' in database 0");
+        assertEquals("$v", ours.ask("GET old"));
     }
 
     /// These names close the connection of a client.
