@@ -85,7 +85,8 @@ class RealServerTest {
         // With one event loop, CLIENT LIST does not show a client as blocked after it was served.
         try (var real = server.start(directory, SETTINGS);
                 var node = TestServers.start(settingsWith("--dialect", server.dialect(), "--io-threads", "1"));
-                var replica = TestServers.start(settingsWith("--replicaof", "127.0.0.1 " + node.port()));
+                var replica = TestServers.start(
+                        settingsWith("--dialect", server.dialect(), "--replicaof", "127.0.0.1 " + node.port()));
                 var comparison = new Comparison(real.port(), node.port(), replica.port())) {
             var excuses = Excuse.of(server);
             for (var steps :
