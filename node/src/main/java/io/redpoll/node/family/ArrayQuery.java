@@ -19,6 +19,9 @@ final class ArrayQuery {
     /// The limit for all compiled regular expressions of a call.
     private static final int REGEX_HEAP_BYTES_MAX = 4 << 20;
 
+    /// The limit for one element, because [Glob] reports its work only at the end.
+    private static final int GLOB_COMPARISONS_MAX = 1 << 28;
+
     private final SearchWork work;
     private final List<Predicate<Slice>> predicates = new ArrayList<>();
     private boolean needsAllPredicates;
@@ -138,8 +141,8 @@ final class ArrayQuery {
             return pattern.isEmpty();
         }
         work.expect((long) text.length() * pattern.length());
-        int result = Glob.matchAndCountBytes(pattern, text, ignoresCase, SearchWork.FREE_COMPARISONS);
-        if (-result > SearchWork.FREE_COMPARISONS) {
+        int result = Glob.matchAndCountBytes(pattern, text, ignoresCase, GLOB_COMPARISONS_MAX);
+        if (-result > GLOB_COMPARISONS_MAX) {
             throw SearchWork.tooComplexError();
         }
         work.add(Math.abs(result));

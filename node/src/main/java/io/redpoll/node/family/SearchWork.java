@@ -6,11 +6,12 @@ import io.redpoll.node.error.CommandException;
 /// Counts the comparisons of a read that searches many texts. It declares them as the call's work, and ends a search
 /// that needs far more of them than the texts have bytes, because a client can choose one that would take days.
 final class SearchWork {
-    /// How many comparisons a search may always use: some seconds.
-    static final int FREE_COMPARISONS = 1 << 28;
+    /// How many comparisons a search may always use.
+    private static final int FREE_COMPARISONS = 1 << 24;
 
-    /// How many more it may use for each byte of the texts.
-    private static final int COMPARISONS_PER_BYTE_MAX = 512;
+    /// How many more it may use for each byte of the texts: enough for the longest regular expression of ARGREP, unless
+    /// it has counted repetitions.
+    private static final int COMPARISONS_PER_BYTE_MAX = 4096;
 
     private static final int COMPARISONS_PER_STEP = 16;
 

@@ -5,6 +5,9 @@ import static io.redpoll.node.Transcript.transcriptWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
+import io.redpoll.testing.Needs;
+import static io.redpoll.testing.Need.TIME;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -127,6 +130,19 @@ class ArrayCommandsTest {
                 > ARGREP k - + NOCASE AND
                 < -ERR syntax error
                 """);
+    }
+
+    @Test
+    @Tag("slow")
+    void grepEndsASearchThatNeedsTooManyComparisons() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            client.ask("ARSET k 0 " + "a".repeat(10_000));
+
+            assertEquals(
+                    "-ERR the search needs too many comparisons, use simpler patterns",
+                    client.ask("ARGREP k - + RE ((.?){255}){100}b"));
+        }
     }
 
     @Test
