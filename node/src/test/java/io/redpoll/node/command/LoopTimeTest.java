@@ -54,8 +54,15 @@ class LoopTimeTest {
     /// While a snapshot is written, large values must be copied before they change. That is not measured here.
     private static final String[] OPTIONS = {"--io-threads", "1", "--save", "", "--enable-debug-command", "yes"};
 
-    private static final List<String> LARGE =
-            List.of("string:large", "list:large", "hash:large", "set:large", "zset:large", "stream:large");
+    private static final List<String> LARGE = List.of(
+            "string:large",
+            "list:large",
+            "hash:large",
+            "set:large",
+            "zset:large",
+            "stream:large",
+            "array:large",
+            "bloom:large");
 
     @Test
     @Rotates
@@ -290,6 +297,8 @@ class LoopTimeTest {
             peer.ask("SADD saved:set:large " + String.join(" ", numbers));
             peer.ask("ZADD saved:zset:large " + pairs);
             peer.ask("HSET saved:hash:large " + pairs);
+            peer.ask("ARMSET saved:array:large " + pairs);
+            peer.ask("BF.MADD saved:bloom:large " + String.join(" ", numbers));
             peer.ask("EVAL \"for i=1," + AT_A_TIME + " do redis.call('XADD', KEYS[1], '*', 'f', i) end\" 1"
                     + " saved:stream:large");
         }

@@ -12,7 +12,7 @@ final class RandomArguments {
     private static final int FOOTER_BYTES = 10;
     private static final int LONG_TEXT_MAX = 4 << 20;
     private static final int[] POWERS = {7, 8, 15, 16, 24, 29, 30, 31, 32, 40, 53, 62, 63};
-    private static final String[] TYPES = {"string", "list", "hash", "set", "zset", "stream"};
+    private static final String[] TYPES = {"string", "list", "hash", "set", "zset", "stream", "array", "bloom"};
 
     private final SplittableRandom random;
     private final List<byte[]> dumps;
@@ -46,6 +46,8 @@ final class RandomArguments {
                     case SET -> "set";
                     case SORTED_SET, GEO -> "zset";
                     case STREAM -> "stream";
+                    case ARRAY -> "array";
+                    case MODULE -> "bloom";
                     default -> TYPES[random.nextInt(TYPES.length)];
                 };
         int number = onlyLarge ? 0 : random.nextInt(KEYS_OF_A_TYPE);
@@ -78,6 +80,27 @@ final class RandomArguments {
         return random.nextInt(3) == 0
                 ? integer()
                 : oneOf("0", "-1", "-", "+", "(1", "[1", "[9", "(", "[", "-inf", "+inf", "(5-5", "5-5", "(-inf", "100");
+    }
+
+    /// An index of an array, or one end of a range. Most are valid.
+    byte[] arrayIndex() {
+        return random.nextInt(4) == 0
+                ? integer()
+                : oneOf("0", "0", "1", "299", "59999", "999999", "9223372036854775808", "18446744073709551614");
+    }
+
+    /// A glob pattern or a regular expression, some of which are slow to compile or to match.
+    byte[] pattern() {
+        return random.nextBoolean()
+                ? text()
+                : oneOf(
+                        "1",
+                        "*1*9",
+                        "^(1|2)+$",
+                        "(.*){255}x",
+                        "((.?){255}){100}x",
+                        "((a{255}){255}){255}",
+                        "(".repeat(2048));
     }
 
     byte[] streamId() {

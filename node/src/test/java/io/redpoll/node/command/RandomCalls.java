@@ -150,7 +150,11 @@ public final class RandomCalls {
     }
 
     private byte[] value(Command command, Argument argument) {
-        var known = known(argument.name());
+        var known = switch (command.group()) {
+            case ARRAY -> knownOfArray(argument.name());
+            case MODULE -> knownOfBloomFilter(argument.name());
+            default -> known(argument.name());
+        };
         if (known != null && random.nextInt(12) > 0) {
             return known;
         }
@@ -159,6 +163,25 @@ public final class RandomCalls {
             case INTEGER, UNIX_TIME -> values.integer();
             case DOUBLE -> values.decimal();
             default -> values.text();
+        };
+    }
+
+    private byte @Nullable [] knownOfArray(String name) {
+        return switch (name) {
+            case "index", "start", "end" -> values.arrayIndex();
+            case "size", "count", "limit" -> values.oneOf("1", "5", "50000", "100000", "9223372036854775807");
+            case "pattern" -> values.pattern();
+            default -> null;
+        };
+    }
+
+    private byte @Nullable [] knownOfBloomFilter(String name) {
+        return switch (name) {
+            case "error_rate", "error" -> values.oneOf("0.01", "0.5", "1e-9", "1e-300");
+            case "capacity" -> values.oneOf("1", "100", "1000000", "1073741824");
+            case "expansion" -> values.oneOf("0", "1", "2", "32768");
+            case "iterator" -> values.oneOf("0", "1", "145");
+            default -> null;
         };
     }
 

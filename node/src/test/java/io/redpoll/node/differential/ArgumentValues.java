@@ -76,6 +76,16 @@ final class ArgumentValues {
             sorted-set min          : -inf 0 1 (1 -2
             sorted-set max          : +inf 3 10 (3 1
 
+            array index             : 0 1 2 3 5 8 12 100 4096 10000000 18446744073709551613 18446744073709551614
+            array start             : 0 0 0 1 3 8 100 18446744073709551600
+            array end               : 0 2 5 12 12 110 18446744073709551614
+            array size              : 1 3 5 5 5 8 100 0
+            array value             : a b A ab 1 2 -5 0.1 2.7 1e30 inf ~text ~text
+            argrep start            : - - - + 0 3
+            argrep end              : + + + - 5 100
+            argrep string           : a b A 1 ~text
+            argrep pattern          : a a* ?* [a-b] ^a$ b|1 \\d+\\.\\d (x{3})+$ ( a**
+
             geo longitude           : 13.361389 15.087269 2.35 -0.1278 179.9 181
             geo latitude            : 38.115556 37.502669 48.85 51.5074 -85 86
             geo radius              : 0 100 500 5000 100000
@@ -134,6 +144,7 @@ final class ArgumentValues {
             "sorted-set", "z",
             "hash", "h",
             "stream", "x",
+            "array", "a",
             "geo", "g",
             "hyperloglog", "p");
 

@@ -21,6 +21,11 @@ final class DataReader {
               set = function(key) return redis.call('SMEMBERS', key) end,
               zset = function(key) return redis.call('ZRANGE', key, 0, -1, 'WITHSCORES') end,
               stream = function(key) return redis.call('XINFO', 'STREAM', key, 'FULL', 'COUNT', 0) end,
+              array = function(key)
+                local all = redis.call('ARSCAN', key, 0, '18446744073709551614')
+                for _, element in ipairs(all) do element[1] = tostring(element[1]) end
+                return {all, tostring(redis.call('ARNEXT', key))}
+              end,
               hash = function(key)
                 local fields, all = redis.call('HGETALL', key), {}
                 for i = 1, #fields, 2 do

@@ -31,7 +31,24 @@ final class RandomCommands {
 
     /// Commands that build up data are sent more often, so that the others have something to work on.
     private static final Map<String, Integer> WEIGHTS = Map.of(
-            "xadd", 8, "xreadgroup", 6, "xgroup|create", 2, "xclaim", 2, "zadd", 4, "sadd", 3, "hset", 3, "geoadd", 3);
+            "xadd",
+            8,
+            "xreadgroup",
+            6,
+            "xgroup|create",
+            2,
+            "xclaim",
+            2,
+            "zadd",
+            4,
+            "sadd",
+            3,
+            "hset",
+            3,
+            "arset",
+            3,
+            "geoadd",
+            3);
 
     private static final Set<String> BLOCKING = Set.of(
             "blpop",

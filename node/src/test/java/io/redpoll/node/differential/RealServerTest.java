@@ -100,7 +100,10 @@ class RealServerTest {
             for (var excuse : excuses) {
                 checkIsNeeded(excuse, excuses, comparison, "E" + server.eventClasses());
             }
+            var groups =
+                    CommandDocs.of(real.port()).stream().map(CommandDocs::group).toList();
             var subjects = Subject.ALL.stream()
+                    .filter(subject -> groups.containsAll(subject.groups()))
                     .filter(subject -> SELECTED_SUBJECTS.matcher(subject.name()).matches())
                     .toList();
             var documented = commandsOfBoth(real.port(), node.port(), subjects);

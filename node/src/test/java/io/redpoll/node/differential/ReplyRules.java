@@ -26,6 +26,16 @@ final class ReplyRules {
     /// A node has no radix tree. And each server has its own moments at which it looks at a blocked consumer.
     private static final Set<String> HIDDEN_FIELDS = Set.of("radix-tree-nodes", "idle", "seen-time");
 
+    /// In Redis, they depend on the order of the writes that have made the array.
+    private static final Set<String> ARRAY_ALLOCATION_FIELDS = Set.of(
+            "directory-size",
+            "super-dir-entries",
+            "dense-slices",
+            "sparse-slices",
+            "avg-dense-size",
+            "avg-dense-fill",
+            "avg-sparse-size");
+
     private static final Reply HIDDEN = new Reply('$', "…");
 
     private ReplyRules() {}
@@ -51,6 +61,7 @@ final class ReplyRules {
             case "ttl", "httl", "expiretime", "hexpiretime", "object|idletime" -> times(reply, SECONDS);
             case "pttl", "hpttl", "pexpiretime", "hpexpiretime" -> milliseconds(reply);
             case "xinfo|stream", "xinfo|consumers", "xpending", "xreadgroup" -> ofStream(reply);
+            case "arinfo" -> withFields(reply, ARRAY_ALLOCATION_FIELDS, _ -> HIDDEN);
             default -> reply;
         };
     }

@@ -18,6 +18,7 @@ record Subject(List<String> groups, boolean waitsForSeveralKeys) {
             of("stream"),
             of("set", "sorted-set"),
             of("hash"),
+            of("array"),
             of("geo", "hyperloglog"),
             of("string", "list", "set", "sorted-set", "hash", "stream"),
             new Subject(List.of("list", "sorted-set"), true),

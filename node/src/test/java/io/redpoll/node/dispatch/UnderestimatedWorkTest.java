@@ -15,10 +15,14 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.config.ArrayConfig;
 import io.redpoll.node.config.BloomConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.family.ArrayCommands;
+import io.redpoll.node.family.ArrayInsertCommands;
+import io.redpoll.node.family.ArraySearchCommands;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.BloomFilterCommands;
 import io.redpoll.node.family.ConfigCommands;
@@ -85,6 +89,9 @@ class UnderestimatedWorkTest {
                 new HashCommands(),
                 new HashExpiryCommands(),
                 new HyperLogLogCommands(),
+                new ArrayCommands(() -> ArrayConfig.DEFAULTS),
+                new ArrayInsertCommands(() -> ArrayConfig.DEFAULTS),
+                new ArraySearchCommands(),
                 new BloomFilterCommands(() -> BloomConfig.DEFAULTS),
                 new ListCommands(),
                 new BlockingListCommands(),
@@ -433,6 +440,24 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask(command));
         assertTrue(client.awaitReply().contains("left"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ARDELRANGE a 1 99999",
+                "ARRING a 2 v",
+                "AROP a 0 99999 SUM",
+                "ARGREP a - + RE x",
+                "ARGREP a 0 0 RE (.?){255}{99}x"
+            })
+    void workOnManyElementsOfAnArrayMovesToAWorker(String command) {
+        apply("ARINSERT a" + " 1234567".repeat(12_000));
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+
+        assertEquals("", client.ask(command));
+        assertFalse(client.awaitReply().startsWith("-"));
     }
 
     @Test

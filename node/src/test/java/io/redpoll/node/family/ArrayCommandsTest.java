@@ -5,12 +5,10 @@ import static io.redpoll.node.Transcript.transcriptWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.junit.jupiter.api.Tag;
-import io.redpoll.testing.Needs;
-import static io.redpoll.testing.Need.TIME;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The replies are those of Redis 8.8, with which `RealServerTest` compares many more.

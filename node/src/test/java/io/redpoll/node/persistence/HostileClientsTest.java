@@ -122,6 +122,8 @@ class HostileClientsTest {
             peer.ask("SADD set:large " + String.join(" ", numbers));
             peer.ask("ZADD zset:large " + pairs);
             peer.ask("HSET hash:large " + pairs);
+            peer.ask("ARMSET array:large " + pairs);
+            peer.ask("BF.MADD bloom:large " + String.join(" ", numbers));
             peer.ask("EVAL \"for i=1," + AT_A_TIME
                     + " do redis.call('XADD', KEYS[1], '*', 'f', i) end\" 1 stream:large");
         }
@@ -154,6 +156,9 @@ class HostileClientsTest {
                 "HSET dumped " + pairs(many),
                 "ZADD dumped " + pairs(few),
                 "ZADD dumped " + pairs(many),
+                "ARINSERT dumped " + "abcabc".repeat(40) + " " + String.join(" ", few),
+                "ARMSET dumped " + pairs(many),
+                "BF.MADD dumped " + String.join(" ", many),
                 "XADD dumped * " + pairs(many))) {
             peer.ask("DEL dumped");
             peer.ask(command);

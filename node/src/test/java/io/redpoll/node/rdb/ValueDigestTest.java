@@ -28,6 +28,25 @@ class ValueDigestTest {
         assertNotEquals(ofGroup("owner"), ofGroup("other"));
     }
 
+    @Test
+    void arrayHasTheSameDigestInEachEncodingOfItsValues() throws RdbException {
+        long asText = ofArrayWith("\0\00212");
+
+        assertEquals(asText, ofArrayWith("\1\14\0\0\0\0\0\0\0"));
+        assertEquals(asText, ofArrayWith("\3\00212"));
+        assertNotEquals(asText, ofArrayWith("\0\00213"));
+    }
+
+    /// @param element the tag and the value of the only element
+    private static long ofArrayWith(String element) throws RdbException {
+        var saved = Slice.of("\34\1\0\5" + element);
+        var digest = new ValueDigest();
+        try (var reader = new RdbReader(saved.address(), saved.length())) {
+            reader.readValue(digest);
+        }
+        return digest.value();
+    }
+
     private static long ofString(String value) {
         var digest = new ValueDigest();
         digest.onString(Slice.of(value.getBytes(StandardCharsets.US_ASCII)));
