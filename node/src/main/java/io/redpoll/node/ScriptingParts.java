@@ -29,7 +29,7 @@ final class ScriptingParts implements AutoCloseable {
                 longRunningCommands,
                 timer,
                 () -> ScriptConfig.of(config).busyReplyThresholdMs(),
-                ServerConfig.dialect(config).reportedRedisVersion());
+                ServerConfig.dialect(config));
         scriptCache = new ScriptCache(core.counters().evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scriptRunner, scriptCache, memoryBytesMax);

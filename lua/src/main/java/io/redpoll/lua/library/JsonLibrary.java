@@ -37,6 +37,9 @@ public final class JsonLibrary {
                 .add("encode_sparse_array", call -> writableSettings(call).configureSparseArrays(call))
                 .add("encode_max_depth", call -> writableSettings(call).configureEncodeDepth(call))
                 .add("decode_max_depth", call -> writableSettings(call).configureDecodeDepth(call))
+                .add(
+                        "decode_array_with_array_mt",
+                        call -> writableSettings(call).configureArrayMarking(call))
                 .add("encode_number_precision", call -> writableSettings(call).configurePrecision(call))
                 .add("encode_keep_buffer", call -> writableSettings(call).configureKeepBuffer(call))
                 .add("encode_invalid_numbers", call -> writableSettings(call).configureEncodeInvalidNumbers(call))

@@ -3,6 +3,7 @@ package io.redpoll.lua.library;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaNull;
+import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaTable;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// reference implementation's stack.
 final class JsonReader {
     private static final int LUA_STACK_SLOTS_MAX = 8000;
+    private static final LuaTable ARRAY_METATABLE = createArrayMetatable();
 
     /// An object or array that is being read.
     private static final class Container {
@@ -115,6 +117,9 @@ final class JsonReader {
         }
         var container = new Container(new LuaTable(call.run(), 0, 0), isObject);
         addValueToParentOrPush(container.table);
+        if (!isObject && settings.marksDecodedArrays()) {
+            container.table.setMetatable(ARRAY_METATABLE);
+        }
         openContainers.push(container);
         usedLuaStackSlots += container.luaStackSlotCount();
     }
@@ -135,5 +140,12 @@ final class JsonReader {
     private LuaError unexpectedTokenError(String expected) {
         return call.error("Expected " + expected + " but found " + tokens.tokenDescription() + " at character "
                 + (tokens.index() + 1));
+    }
+
+    private static LuaTable createArrayMetatable() {
+        var metatable = new LuaTable();
+        metatable.put(LuaRun.unlimitedForSetup(), JsonWriter.ARRAY_MARK, true);
+        metatable.setReadonly(true);
+        return metatable;
     }
 }

@@ -17,6 +17,7 @@ final class JsonSettings {
     private int decodesInvalidNumbers = 1;
     private int keepBufferSetting = 1;
     private int numberPrecision = 14;
+    private int marksDecodedArrays;
 
     JsonSettings copy() {
         var copy = new JsonSettings();
@@ -29,6 +30,7 @@ final class JsonSettings {
         copy.decodesInvalidNumbers = decodesInvalidNumbers;
         copy.keepBufferSetting = keepBufferSetting;
         copy.numberPrecision = numberPrecision;
+        copy.marksDecodedArrays = marksDecodedArrays;
         return copy;
     }
 
@@ -61,6 +63,16 @@ final class JsonSettings {
 
     int numberPrecision() {
         return numberPrecision;
+    }
+
+    /// Whether decoded arrays get a metatable with [JsonWriter#ARRAY_MARK], so that an empty one stays an array.
+    boolean marksDecodedArrays() {
+        return marksDecodedArrays != 0;
+    }
+
+    void configureArrayMarking(HostCall call) {
+        checkArgumentCount(call, 1);
+        marksDecodedArrays = readAndPushChoiceSetting(call, 1, marksDecodedArrays, OFF_ON_CHOICES);
     }
 
     void configureSparseArrays(HostCall call) {

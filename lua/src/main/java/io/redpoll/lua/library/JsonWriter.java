@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a value as JSON. Nested values are kept in a list, not on Java's stack.
 final class JsonWriter {
+    /// A table is written as an array if its metatable has this field.
+    static final LuaString ARRAY_MARK = LuaString.of("__is_cjson_array");
+
     private static final int LUA_STACK_SLOTS_MAX = 8000;
     private static final int STACK_SLOTS_PER_TABLE = 3;
     /// The replacement for each byte of a string, null if the byte stays.
@@ -20,7 +23,7 @@ final class JsonWriter {
     /// A table that is being written.
     private static final class Level {
         final LuaTable table;
-        /// Number of items in an array; 0 for an object.
+        /// Number of items in an array; −1 for an object.
         final int arrayLength;
         int index;
         int currentTableSlot = -1;
@@ -31,7 +34,7 @@ final class JsonWriter {
         }
 
         boolean isArray() {
-            return arrayLength > 0;
+            return arrayLength >= 0;
         }
 
         /// How many stack slots the reference implementation uses while it writes an item.
@@ -148,7 +151,11 @@ final class JsonWriter {
         if (depth > settings.encodeDepthMax() || usedLuaStackSlots + STACK_SLOTS_PER_TABLE > LUA_STACK_SLOTS_MAX) {
             throw call.error("Cannot serialise, excessive nesting (" + depth + ")");
         }
-        var openTable = new Level(table, Math.max(lengthIfArray(table), 0));
+        var metatable = table.metatable();
+        var mark = metatable == null ? null : metatable.get(ARRAY_MARK);
+        boolean isMarked = mark != null && !mark.equals(false);
+        int length = isMarked ? table.length() : lengthIfArray(table);
+        var openTable = new Level(table, length > 0 || isMarked ? length : -1);
         jsonText.add(openTable.isArray() ? '[' : '{');
         openTables.push(openTable);
         usedLuaStackSlots += openTable.luaStackSlotCount();

@@ -1,6 +1,7 @@
 package io.redpoll.node.command;
 
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;
@@ -69,6 +70,11 @@ public interface DispatchControl {
     /// @throws CommandException if a slow command holds the lock
     default void runWithSlotLocked(Call call, int slot, Runnable task) {
         throw CommandException.error("Only clients can read a slot");
+    }
+
+    /// The time of the transaction or script in progress, in microseconds since 1970. Its first call reads the clock.
+    default long frozenTimeUs(Clock clock) {
+        return clock.nowUs();
     }
 
     /// Swaps all keys of two databases. Every slot is locked.

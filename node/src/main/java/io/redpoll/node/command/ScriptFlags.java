@@ -69,10 +69,7 @@ public record ScriptFlags(
     ///
     /// @throws CommandException if it names another engine or an unknown flag
     public static ScriptFlags parseShebang(String line) {
-        var words = line.substring(2).trim().split("[ \\t\\r]+", SHEBANG_WORDS_MAX);
-        if (words[0].isEmpty()) {
-            throw CommandException.error("Invalid engine in script shebang");
-        }
+        var words = line.substring(2).stripTrailing().split("[ \\t\\r]+", SHEBANG_WORDS_MAX);
         if (!Ascii.toLowerCase(words[0]).equals("lua")) {
             throw CommandException.error("Unexpected engine in script shebang: #!" + words[0]);
         }
@@ -81,10 +78,10 @@ public record ScriptFlags(
             if (!words[i].startsWith("flags=")) {
                 throw CommandException.error("Unknown lua shebang option: " + words[i]);
             }
+            if (words[i].equals("flags=")) {
+                continue;
+            }
             for (var flagName : words[i].substring("flags=".length()).split(",", SHEBANG_WORDS_MAX)) {
-                if (flagName.isEmpty()) {
-                    continue;
-                }
                 try {
                     flags = flags.withFlag(flagName);
                 } catch (IllegalArgumentException unknown) {

@@ -28,6 +28,10 @@ public enum Behavior {
     XINFO_SHOWS_UNUSED_FEATURES,
 
     // Transactions, scripts and functions
+    REPORTS_VALKEY_VERSION,
+    SCRIPT_ERROR_OMITS_NAME,
+    SCRIPT_ERROR_NAMES_UNKNOWN_SUBCOMMAND,
+    SLOW_LOG_NAMES_SCRIPT_CALLER,
 
     // Connections, ACL and the server
 

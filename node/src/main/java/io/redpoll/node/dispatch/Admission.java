@@ -241,7 +241,7 @@ public final class Admission {
         if (refusalError != null) {
             return refusalError;
         }
-        return hasRoom || flags.allowOom() ? null : CommandException.SCRIPT_LACKS_ALLOW_OOM;
+        return hasRoom || flags.allowOom() ? null : CommandException.OUT_OF_MEMORY;
     }
 
     /// The rules for a command that a script calls.

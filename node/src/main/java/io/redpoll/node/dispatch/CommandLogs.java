@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.Call;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.config.MonitoringConfig;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.CommandLog;
@@ -108,12 +109,15 @@ public final class CommandLogs {
     /// @param session the client's session
     /// @param durationOrBytes the duration in microseconds, or the size in bytes
     void addEntry(CommandLog log, Call call, Session session, long durationOrBytes, long entriesMax) {
+        var client = call.dialect().has(Behavior.SLOW_LOG_NAMES_SCRIPT_CALLER)
+                ? session.delegation().originSession()
+                : session;
         log.add(
                 clock.nowMs() / 1000,
                 durationOrBytes,
                 truncation.copyArguments(call),
-                session.connection().remoteAddress(),
-                new String(session.info().name(), StandardCharsets.US_ASCII),
+                client.connection().remoteAddress(),
+                new String(client.info().name(), StandardCharsets.US_ASCII),
                 entriesMax);
     }
 }

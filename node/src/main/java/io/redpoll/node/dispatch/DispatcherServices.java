@@ -9,6 +9,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
@@ -265,5 +266,10 @@ final class DispatcherServices implements DispatchControl {
     private boolean keyExists(int database, Slice key) {
         access.beginCommand(database, dispatcher.nowMs());
         return access.keys().encodingName(key) != null;
+    }
+
+    @Override
+    public long frozenTimeUs(Clock clock) {
+        return execution.frozenTimeUs(clock);
     }
 }

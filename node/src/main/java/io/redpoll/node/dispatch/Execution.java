@@ -11,6 +11,7 @@ import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.pubsub.Notifications;
@@ -62,6 +63,9 @@ final class Execution implements KeyChangeListener {
 
     /// The size of the data at that time.
     private long usedBytesAtTransactionStart;
+
+    /// What TIME has replied in that transaction or script; 0 if it was not called.
+    private long frozenTimeUs;
 
     Execution(
             ServingState servingState,
@@ -116,9 +120,18 @@ final class Execution implements KeyChangeListener {
 
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginTransactionOrScript() {
+        frozenTimeUs = 0;
         journaller.beginTransaction();
         transactionMemoryLimitBytes = keyspace.commandMemoryCeilingBytes();
         usedBytesAtTransactionStart = keyspace.usedMemory();
+    }
+
+    /// See [io.redpoll.node.command.DispatchControl#frozenTimeUs].
+    long frozenTimeUs(Clock clock) {
+        if (frozenTimeUs == 0) {
+            frozenTimeUs = clock.nowUs();
+        }
+        return frozenTimeUs;
     }
 
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.

@@ -13,6 +13,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.session.Caller;
@@ -194,8 +195,11 @@ final class ScriptDispatcher implements ScriptCalls {
     @Override
     public boolean isCommandPermitted(Slice[] arguments, int count) {
         var command = commandFinder.find(arguments, count);
-        if (command == Command.UNKNOWN || !command.acceptsArgumentCount(count)) {
+        if (command == Command.UNKNOWN || (command.hasSubcommands() && count > 1)) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
+        }
+        if (!command.acceptsArgumentCount(count)) {
+            throw CommandException.SCRIPT_WRONG_ARITY;
         }
         var commandCall = reusableCallFor(command);
         commandCall.resetForArguments(scriptSession, command, arguments, count);
@@ -205,8 +209,13 @@ final class ScriptDispatcher implements ScriptCalls {
     private void runCommand(Slice[] arguments, int count) {
         scriptSession.reply().clear();
         var command = commandFinder.find(arguments, count);
-        if (command == Command.UNKNOWN || (command.hasSubcommands() && count > 1)) {
+        if (command == Command.UNKNOWN) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
+        }
+        if (command.hasSubcommands() && count > 1) {
+            throw access.dialect().has(Behavior.SCRIPT_ERROR_NAMES_UNKNOWN_SUBCOMMAND)
+                    ? CommandException.unknownSubcommand(command.name, arguments[1].prefixAsText(4 * 128))
+                    : CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
         boolean isExemptFromNoScript =
                 mayScriptsRunDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");

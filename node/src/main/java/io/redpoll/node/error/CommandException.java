@@ -273,8 +273,7 @@ public final class CommandException extends RuntimeException {
             error("Script attempted to access keys that do not hash to the same slot");
     public static final CommandException SCRIPT_WRITES_ON_REPLICA =
             new CommandException("READONLY Can not run script with write flag on readonly replica");
-    public static final CommandException SCRIPT_LACKS_ALLOW_OOM = new CommandException(
-            "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'");
+
     /// This error does not exist in Redis: see docs/differences.md.
     public static final CommandException SCRIPT_UNDECLARED_KEY_LOCKED =
             error("Script has written and now needs an undeclared key that another command is using");

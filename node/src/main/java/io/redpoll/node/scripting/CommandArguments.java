@@ -52,8 +52,7 @@ final class CommandArguments {
             argumentOffsets[i] = argumentBytes.size();
             switch (call.at(i + 1)) {
                 case LuaString string -> argumentBytes.rawBytes(string.bytes());
-                case Double number ->
-                    argumentBytes.rawBytes(formatNumber(number).getBytes(StandardCharsets.US_ASCII));
+                case Double number -> writeNumber(number);
                 case null, default -> {
                     return false;
                 }
@@ -100,9 +99,15 @@ final class CommandArguments {
         }
     }
 
-    /// Formats a number like C: whole numbers without a point, others with 17 digits.
-    private static String formatNumber(double number) {
-        long integerPart = (long) number;
-        return integerPart == number ? Long.toString(integerPart) : LuaNumbers.format(number, 17);
+    /// Writes whole numbers without a point, and others in their shortest exact form.
+    private void writeNumber(double number) {
+        long whole = (long) number;
+        if (whole == number && Math.abs(number) <= 0x1p62) {
+            argumentBytes.rawBytes(Long.toString(whole).getBytes(StandardCharsets.US_ASCII));
+        } else if (Double.isNaN(number)) {
+            argumentBytes.rawBytes(LuaNumbers.format(number, 17).getBytes(StandardCharsets.US_ASCII));
+        } else {
+            argumentBytes.rawNumber(number);
+        }
     }
 }

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /// EVAL and its variants, and SCRIPT.
 public final class EvalCommands implements Family {
+    private static final int SHA1_HEX_LENGTH = 40;
+
     private final Scripts scriptRunner;
     private final ScriptCache scriptCache;
     private final LongSupplier scriptMemoryBytesMax;
@@ -58,7 +60,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void eval(Call call) {
-        runScript(call, scriptCache.findOrCompile(call, call.at(1)), false);
+        runScript(call, findOrCompile(call), false);
     }
 
     final Command evalRo = reads(
@@ -74,7 +76,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalRo(Call call) {
-        runScript(call, scriptCache.findOrCompile(call, call.at(1)), true);
+        runScript(call, findOrCompile(call), true);
     }
 
     final Command evalsha = runs(
@@ -139,9 +141,17 @@ public final class EvalCommands implements Family {
         return script == null || !script.flags.noWrites();
     }
 
+    private Script findOrCompile(Call call) {
+        ScriptArguments.parseKeyCount(call); // its error comes first
+        return scriptCache.findOrCompile(call, call.at(1));
+    }
+
     private Script requireCachedScript(Call call) {
         var script = scriptCache.findBySha(call.at(1));
         if (script == null) {
+            if (call.at(1).length() == SHA1_HEX_LENGTH) {
+                ScriptArguments.parseKeyCount(call); // its error comes first
+            }
             throw CommandException.NO_SCRIPT;
         }
         return script;
@@ -254,6 +264,12 @@ public final class EvalCommands implements Family {
 
     /// Replies with OK if the argument is NO; otherwise with an error, because debugging is not supported.
     void scriptDebug(Call call) {
+        if (call.count() > 3 && !call.at(3).is("lua")) {
+            throw CommandException.error("No scripting engine found with name '" + call.at(3) + "' to enable debug");
+        }
+        if (!call.at(2).is("YES") && !call.at(2).is("SYNC") && !call.at(2).is("NO")) {
+            throw CommandException.error("Use SCRIPT DEBUG YES/SYNC/NO");
+        }
         if (!call.at(2).is("NO")) {
             throw CommandException.error("SCRIPT DEBUG is not supported");
         }

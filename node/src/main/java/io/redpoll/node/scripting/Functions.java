@@ -208,10 +208,12 @@ public final class Functions {
                 throw alreadyExistsError("Library", name);
             }
         }
-        for (var name : incomingLibraries.libraryByFunctionName.keySet()) {
-            var owner = currentLibraries.libraryByFunctionName.get(name);
+        for (var entry : incomingLibraries.libraryByFunctionName.entrySet()) {
+            var owner = currentLibraries.libraryByFunctionName.get(entry.getKey());
             if (owner != null && !outgoingNames.contains(owner.name())) {
-                throw alreadyExistsError("Function", name);
+                var function = Objects.requireNonNull(
+                        entry.getValue().functionsByName().get(entry.getKey()));
+                throw alreadyExistsError("Function", function.name());
             }
         }
         if (publishedSnapshot != null) {

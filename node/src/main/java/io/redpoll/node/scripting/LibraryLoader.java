@@ -7,6 +7,7 @@ import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaFunction;
+import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaStopped;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
@@ -262,7 +263,8 @@ final class LibraryLoader {
         @Nullable LuaFunction body = null;
         var flags = ScriptFlags.DECLARED_WITHOUT_FLAGS;
         for (int slot = namedArguments.nextOccupiedSlot(-1); slot >= 0; slot = namedArguments.nextOccupiedSlot(slot)) {
-            if (!(namedArguments.keyAt(slot) instanceof LuaString key)) {
+            var key = LuaNumbers.asString(namedArguments.keyAt(slot));
+            if (key == null) {
                 throw luaError(call, "named argument key given to " + REGISTER_FUNCTION_NAME + " is not a string");
             }
             var value = namedArguments.valueAt(slot);

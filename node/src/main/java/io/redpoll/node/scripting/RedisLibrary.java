@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import com.google.common.base.CharMatcher;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaError;
@@ -7,8 +8,11 @@ import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.error.CommandException;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -33,9 +37,13 @@ final class RedisLibrary {
     private static final int REPL_REPLICA = 2;
     private static final int REPL_ALL = REPL_AOF | REPL_REPLICA;
 
+    private static final String NO_COMMAND_MESSAGE = "Please specify at least one argument for this redis lib call";
+    private static final String INVALID_ARGUMENT_MESSAGE =
+            "Lua redis lib command arguments must be strings or integers";
+
     private RedisLibrary() {}
 
-    static LuaTable createTable(LuaRun run, String redisVersion) {
+    static LuaTable createTable(LuaRun run, Dialect dialect) {
         var table = new LuaTable(run, 0, 32);
         addFunction(run, table, "call", RedisLibrary::call);
         addFunction(run, table, "pcall", RedisLibrary::pcall);
@@ -58,8 +66,13 @@ final class RedisLibrary {
         table.put(run, "LOG_VERBOSE", 1.0);
         table.put(run, "LOG_NOTICE", 2.0);
         table.put(run, "LOG_WARNING", (double) LOG_WARNING);
-        table.put(run, "REDIS_VERSION", LuaString.of(redisVersion));
-        table.put(run, "REDIS_VERSION_NUM", (double) versionNumber(redisVersion));
+        table.put(run, "REDIS_VERSION", LuaString.of(dialect.reportedRedisVersion()));
+        table.put(run, "REDIS_VERSION_NUM", (double) versionNumber(dialect.reportedRedisVersion()));
+        if (dialect.has(Behavior.REPORTS_VALKEY_VERSION)) {
+            table.put(run, "SERVER_NAME", LuaString.of(dialect.serverName()));
+            table.put(run, "VALKEY_VERSION", LuaString.of(dialect.reportedRedisVersion()));
+            table.put(run, "VALKEY_VERSION_NUM", (double) versionNumber(dialect.reportedRedisVersion()));
+        }
         return table;
     }
 
@@ -120,11 +133,11 @@ final class RedisLibrary {
         var arguments = runningScript.engine.commandArguments;
         int count = call.argumentCount();
         if (count == 0) {
-            return errorTable(run, "Please specify at least one argument for this redis lib call");
+            return errorTable(run, NO_COMMAND_MESSAGE);
         }
         try {
             if (!arguments.tryCopyFrom(call)) {
-                return errorTable(run, "Lua redis lib command arguments must be strings or integers");
+                return errorTable(run, INVALID_ARGUMENT_MESSAGE);
             }
             runningScript.redisCalls.run(arguments.argumentSlices(), count);
             return runningScript.engine.replyReader.read(run, runningScript.redisCalls.commandReply());
@@ -138,7 +151,12 @@ final class RedisLibrary {
 
     private static LuaTable errorTable(LuaRun run, String message) {
         var table = new LuaTable(run, 0, 1);
-        table.put(run, ERR_FIELD, run.newString("ERR " + message));
+        var text = ("ERR " + message).getBytes(StandardCharsets.UTF_8);
+        // While a library loads, the error is reworded later, as a part of the reply.
+        var reworded = run.hostAttachment() instanceof RunningScript running
+                ? running.dialect().reword(text)
+                : text;
+        table.put(run, ERR_FIELD, run.newString(reworded));
         return table;
     }
 
@@ -150,7 +168,8 @@ final class RedisLibrary {
         if (call.argumentCount() < 2) {
             throw luaError(call, "redis.log() requires two arguments or more.");
         }
-        if (!(call.at(1) instanceof Double level)) {
+        var level = LuaNumbers.asNumber(call.at(1));
+        if (level == null) {
             throw luaError(call, "First argument must be a number (log level).");
         }
         if (level < LOG_DEBUG || level > LOG_WARNING) {
@@ -199,7 +218,7 @@ final class RedisLibrary {
             text = text.substring(1);
         }
         var table = new LuaTable(call.run(), 0, 1);
-        text = text.indexOf(' ') < 0 ? "ERR " + text : text;
+        text = CharMatcher.anyOf("\r\n").trimTrailingFrom(text.indexOf(' ') < 0 ? "ERR " + text : text);
         table.put(call.run(), ERR_FIELD, call.run().newString(text.getBytes(StandardCharsets.ISO_8859_1)));
         call.push(table);
     }
@@ -218,7 +237,7 @@ final class RedisLibrary {
         if (call.argumentCount() != 1) {
             throw luaError(call, "redis.setresp() requires one argument.");
         }
-        double respVersion = call.numberArgument(1);
+        double respVersion = firstArgumentOrZero(call);
         if (respVersion != 2 && respVersion != 3) {
             throw luaError(call, "RESP version must be 2 or 3.");
         }
@@ -229,27 +248,34 @@ final class RedisLibrary {
         if (call.argumentCount() != 1) {
             throw luaError(call, "redis.set_repl() requires one argument.");
         }
-        double flags = call.numberArgument(1);
+        double flags = firstArgumentOrZero(call);
         if (flags != (int) flags || ((int) flags & ~REPL_ALL) != 0) {
-            throw luaError(
-                    call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+            throw luaError(call, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
         RunningScript.of(call.run()).redisCalls.setWritesReplicated(flags != 0);
     }
 
+    private static double firstArgumentOrZero(HostCall call) {
+        return Objects.requireNonNullElse(LuaNumbers.asNumber(call.at(1)), 0.0);
+    }
+
     private static void aclCheckCommand(HostCall call) {
         if (call.argumentCount() == 0) {
-            throw luaError(call, "Please specify at least one argument for this redis.acl_check_cmd() call");
+            throw luaError(call, NO_COMMAND_MESSAGE);
         }
         var runningScript = RunningScript.of(call.run());
         var arguments = runningScript.engine.commandArguments;
         try {
             if (!arguments.tryCopyFrom(call)) {
-                throw luaError(call, "redis.acl_check_cmd() command arguments must be strings or integers");
+                throw luaError(call, INVALID_ARGUMENT_MESSAGE);
             }
             call.push(runningScript.redisCalls.isCommandPermitted(arguments.argumentSlices(), call.argumentCount()));
-        } catch (CommandException unknown) {
-            throw luaError(call, "Invalid command passed to redis.acl_check_cmd()");
+        } catch (CommandException invalid) {
+            throw luaError(
+                    call,
+                    invalid == CommandException.SCRIPT_WRONG_ARITY
+                            ? "Wrong number of args for redis.acl_check_cmd()"
+                            : "Invalid command passed to redis.acl_check_cmd()");
         } finally {
             arguments.clear();
         }

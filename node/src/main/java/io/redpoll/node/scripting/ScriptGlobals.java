@@ -9,6 +9,7 @@ import io.redpoll.lua.LuaTable;
 import io.redpoll.lua.library.Libraries;
 import io.redpoll.lua.library.OsLibrary;
 import io.redpoll.lua.library.RandomSequence;
+import io.redpoll.node.config.Dialect;
 
 /// The global variables of scripts and functions. They are read-only, and all threads share them, so a value that a
 /// library of functions keeps is the same on every thread.
@@ -21,14 +22,14 @@ final class ScriptGlobals {
     private final LuaTable redisTable;
     private final LuaTable stringMetatable;
 
-    /// @param redisVersion the Redis version that scripts see
-    ScriptGlobals(String redisVersion) {
+    /// @param dialect has the versions that scripts see
+    ScriptGlobals(Dialect dialect) {
         var setUpRun = LuaRun.unlimitedForSetup();
         BaseLibrary.install(setUpRun, globals);
         globals.put(setUpRun, "pcall", BaseLibrary.pcallForErrorReplies());
         stringMetatable = Libraries.install(setUpRun, globals, new RandomSequence());
         globals.put(setUpRun, "os", OsLibrary.createLibraryTable(setUpRun, System::nanoTime));
-        redisTable = RedisLibrary.createTable(setUpRun, redisVersion);
+        redisTable = RedisLibrary.createTable(setUpRun, dialect);
         globals.put(setUpRun, "redis", redisTable);
         globals.put(setUpRun, "server", redisTable);
         for (int slot = globals.nextOccupiedSlot(-1); slot >= 0; slot = globals.nextOccupiedSlot(slot)) {
@@ -39,8 +40,10 @@ final class ScriptGlobals {
         var metatable = new LuaTable(setUpRun, 0, 1);
         metatable.put(setUpRun, "__index", new HostFunction(call -> {
             var name = LuaNumbers.asString(call.at(2));
-            var shownName = name == null ? "(?)" : name.excerpt();
-            throw call.error("Script attempted to access nonexistent global variable '" + shownName + "'");
+            if (name == null) {
+                throw call.error("Second argument to luaProtectedTableError must be a string or number");
+            }
+            throw call.error("Script attempted to access nonexistent global variable '" + name.excerpt() + "'");
         }));
         metatable.setReadonly(true);
         globals.setMetatable(metatable);

@@ -9,6 +9,8 @@ import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.dispatch.LongCommands;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.process.MemoryCeiling;
@@ -29,16 +31,16 @@ public final class Scripts implements AutoCloseable {
             new ScriptInterrupter(runningScripts, script -> script.registerAsLongCommand(this::registerAsLongCommand));
 
     /// @param busyReplyThresholdMs how long a script may run before other clients get BUSY
-    /// @param redisVersion the Redis version that scripts see
+    /// @param dialect has the versions that scripts see
     public Scripts(
             LongCommands longRunningCommands,
             ScheduledExecutorService timer,
             LongSupplier busyReplyThresholdMs,
-            String redisVersion) {
+            Dialect dialect) {
         this.longRunningCommands = longRunningCommands;
         this.timer = timer;
         this.busyReplyThresholdMs = busyReplyThresholdMs;
-        var globals = new ScriptGlobals(redisVersion);
+        var globals = new ScriptGlobals(dialect);
         this.enginePerThread = ThreadLocal.withInitial(() -> new ScriptEngine(globals, runningScripts.newThreadSlot()));
     }
 
@@ -150,7 +152,8 @@ public final class Scripts implements AutoCloseable {
             new LuaReplyWriter(run, call.reply(), redisCalls.commandReply().protocol()).write(result);
         } catch (LuaError error) {
             ranToEnd = true;
-            var text = ScriptEngine.formatUncaughtError(error, name);
+            var shownName = call.dialect().has(Behavior.SCRIPT_ERROR_OMITS_NAME) ? null : name;
+            var text = ScriptEngine.formatUncaughtError(error, shownName);
             throw CommandException.fromScriptError(text, ScriptEngine.isErrorAlreadyCounted(error.value()));
         } catch (LuaStopped stopped) {
             throw script.errorReplyAfterStop();

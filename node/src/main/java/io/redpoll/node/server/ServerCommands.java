@@ -62,9 +62,11 @@ public final class ServerCommands implements Family {
             .tips("nondeterministic_output")
             .by(this::time);
 
-    /// Replies with two strings: the seconds since 1970, and the microseconds within the current second.
+    /// Replies with two strings: the seconds since 1970, and the microseconds within the current second. The
+    /// time stands still during a transaction or script.
     void time(Call call) {
-        long nowUs = clock.nowUs();
+        boolean isAtomic = call.session().isScriptSession() || call.session().isInMulti();
+        long nowUs = isAtomic ? call.control().frozenTimeUs(clock) : clock.nowUs();
         call.reply().array(2);
         call.reply().bulk(nowUs / 1_000_000);
         call.reply().bulk(nowUs % 1_000_000);

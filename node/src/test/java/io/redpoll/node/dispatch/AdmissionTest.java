@@ -8,6 +8,7 @@ import io.redpoll.node.TestDispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.ClusterDownConfig;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
@@ -101,7 +102,7 @@ class AdmissionTest {
     private TestDispatch dispatch(ServingState state) {
         var dispatch = new TestDispatch(
                 state, keyspace, new Journal(JournalConfig.defaults(Path.of("."))), slab, Clock.SYSTEM);
-        var scripts = new Scripts(dispatch.longCommands(), timer, () -> 5000, "7.2.4");
+        var scripts = new Scripts(dispatch.longCommands(), timer, () -> 5000, Dialect.COMMON);
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
                 new KeyCommands(() -> 16, () -> false),

@@ -11,6 +11,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.config.ClusterConfig;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.family.BlockingListCommands;
@@ -97,7 +98,7 @@ class MovingSlotTest {
     private TestDispatch dispatch() {
         var made = new TestDispatch(
                 state, keyspace, new Journal(JournalConfig.defaults(Path.of("."))), slab, Clock.SYSTEM);
-        var scripts = new Scripts(made.longCommands(), timer, () -> 5000, "7.2.4");
+        var scripts = new Scripts(made.longCommands(), timer, () -> 5000, Dialect.COMMON);
         made.commands(CommandTable.of(
                 new StringCommands(() -> 512L << 20),
                 new KeyCommands(() -> 16, () -> true),

@@ -5,12 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.lua.LuaStopped;
 import io.redpoll.lua.LuaString;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.memory.Allocations;
 import org.junit.jupiter.api.Test;
 
 class FunctionLibraryTest {
     private final ScriptEngine engine =
-            new ScriptEngine(new ScriptGlobals("7.2.4"), new RunningScripts().newThreadSlot());
+            new ScriptEngine(new ScriptGlobals(Dialect.COMMON), new RunningScripts().newThreadSlot());
 
     @Test
     void longDescriptionIsNotDecoded() {

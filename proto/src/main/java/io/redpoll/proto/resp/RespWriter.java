@@ -371,6 +371,12 @@ public final class RespWriter {
         writeAddress += 2;
     }
 
+    /// The digits of a real number, without a header or a line ending.
+    public void rawNumber(double value) {
+        ensureWritable(Doubles.WRITTEN_BYTES_MAX);
+        writeAddress += Doubles.write(writeAddress, value);
+    }
+
     /// A real number as a string, also in RESP3.
     public void bulk(double value) {
         ensureWritable(HEADER_BYTES_MAX + Doubles.WRITTEN_BYTES_MAX + 2);
