@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.platform.bytes.Glob;
 import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
@@ -277,7 +278,7 @@ public final class Config {
             try {
                 putNewValue(entry.getKey(), assignment.value, newValues);
             } catch (ConfigException e) {
-                throw setFailedError(assignment.name, e.reason());
+                throw setFailedError(Ascii.toLowerCase(assignment.name), e.reason());
             }
         }
         if (mutableValuesLength(newValues) > Math.max(TOTAL_MUTABLE_VALUE_CHARS_MAX, mutableValuesLength(oldValues))) {

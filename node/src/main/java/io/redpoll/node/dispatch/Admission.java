@@ -6,6 +6,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.ScriptCalls.Bounds;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.Session;
@@ -29,6 +30,10 @@ public final class Admission {
     public static @Nullable CommandException checkClientCommand(Call call, ServingState state) {
         var command = call.command();
         var session = call.session();
+        boolean needsLogin = !session.isAuthenticated() && !command.has(Flag.NO_AUTH);
+        if (needsLogin && call.dialect().has(Behavior.AUTHENTICATION_IS_CHECKED_FIRST)) {
+            return CommandException.NO_AUTH;
+        }
         if (command == Command.UNKNOWN) {
             return CommandException.unknownCommand(call);
         }
@@ -38,7 +43,7 @@ public final class Admission {
         if (!command.acceptsArgumentCount(call.count())) {
             return CommandException.wrongNumberOfArguments(command.name);
         }
-        if (!session.isAuthenticated() && !command.has(Flag.NO_AUTH)) {
+        if (needsLogin) {
             return CommandException.NO_AUTH;
         }
         var permissionError = checkPermissions(
@@ -47,7 +52,9 @@ public final class Admission {
             return permissionError;
         }
         if (session.isInMulti() && command.has(Flag.NO_MULTI)) {
-            return CommandException.NOT_ALLOWED_IN_MULTI;
+            return call.dialect().has(Behavior.MULTI_ERROR_NAMES_COMMAND)
+                    ? CommandException.error("Command '" + command.name + "' not allowed inside a transaction")
+                    : CommandException.NOT_ALLOWED_IN_MULTI;
         }
         if (session.subscriptions().isSubscriber()) {
             var refusalError = checkAllowedWhileSubscribed(command, session);

@@ -469,14 +469,14 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
         session.reply().truncate(replyStartIndex);
         var transaction = session.transaction();
-        if (transaction == null || !transaction.isInMulti() || hasPassedAdmission) {
-            var text = textOf(error);
-            boolean isTruncated = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
-            session.reply().error(isTruncated ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
-        } else if (command.name.equals("exec")) {
+        if (!hasPassedAdmission && command.name.equals("exec")) {
             // As in Redis: an EXEC that is refused ends the transaction (server.c, rejectCommand).
             sessionWatches.discardTransaction(session);
             session.reply().error(textOf(CommandException.execAborted(error)));
+        } else if (transaction == null || !transaction.isInMulti() || hasPassedAdmission) {
+            var text = textOf(error);
+            boolean isCut = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
+            session.reply().error(isCut ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
         } else {
             session.reply().error(textOf(error));
             transaction.markQueueingError();

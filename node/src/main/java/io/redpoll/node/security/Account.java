@@ -3,6 +3,8 @@ package io.redpoll.node.security;
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -46,7 +48,7 @@ record Account(
     /// @param initialAccount the account that the rule `reset` returns to
     Account withRule(String rule, CommandTable table, Account initialAccount) throws RuleException {
         if (rule.isEmpty()) {
-            throw RuleException.syntaxError();
+            return this;
         }
         var operand = rule.substring(1);
         return switch (rule.charAt(0)) {
@@ -167,7 +169,7 @@ record Account(
     }
 
     /// The words that ACL GETUSER calls flags.
-    List<String> flags() {
+    List<String> flags(Dialect dialect) {
         var flags = new ArrayList<String>();
         flags.add(isEnabled ? "on" : "off");
         if (takesAnyPassword) {
@@ -175,6 +177,8 @@ record Account(
         }
         if (skipsSanitizing) {
             flags.add("skip-sanitize-payload");
+        } else if (dialect.has(Behavior.ACL_SHOWS_SANITIZE_PAYLOAD)) {
+            flags.add("sanitize-payload");
         }
         return flags;
     }
@@ -187,12 +191,17 @@ record Account(
     }
 
     /// The format of ACL LIST: the rules that create this account from [#NEW_USER].
+    String format(Dialect dialect) {
+        var words = new ArrayList<>(flags(dialect));
+        passwordHashes.forEach(hash -> words.add("#" + hash));
+        words.add(permissions.format(dialect));
+        selectors.forEach(selector -> words.add("(" + selector.format(dialect) + ")"));
+        return String.join(" ", words);
+    }
+
+    /// The format of files, which is the same in all dialects.
     @Override
     public String toString() {
-        var words = new ArrayList<>(flags());
-        passwordHashes.forEach(hash -> words.add("#" + hash));
-        words.add(permissions.toString());
-        selectors.forEach(selector -> words.add("(" + selector + ")"));
-        return String.join(" ", words);
+        return format(Dialect.COMMON);
     }
 }

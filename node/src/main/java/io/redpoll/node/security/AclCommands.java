@@ -15,6 +15,8 @@ import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
@@ -112,32 +114,47 @@ public final class AclCommands implements Family {
         }
         call.memory().reserveHeap(RULE_TEXT_COPIES_PER_REPLY * user.heapBytes());
         var account = user.account();
-        reply.map(7);
+        var dialect = call.dialect();
+        var flags = account.flags(dialect);
+        reply.map(3 + fieldCount(account.permissions(), dialect));
         reply.bulk("flags");
-        reply.set(account.flags().size());
-        account.flags().forEach(reply::bulk);
+        reply.set(flags.size());
+        flags.forEach(reply::bulk);
         reply.bulk("passwords");
         reply.array(account.passwordHashes().size());
         account.passwordHashes().forEach(reply::bulk);
-        writePermissions(account.permissions(), reply);
+        writePermissions(account.permissions(), dialect, reply);
         reply.bulk("selectors");
         reply.array(account.selectors().size());
         for (var selector : account.selectors()) {
-            reply.map(4);
-            writePermissions(selector, reply);
+            reply.map(fieldCount(selector, dialect));
+            writePermissions(selector, dialect, reply);
         }
     }
 
+    private static int fieldCount(Permissions permissions, Dialect dialect) {
+        return showsDatabases(permissions, dialect) ? 4 : 3;
+    }
+
+    private static boolean showsDatabases(Permissions permissions, Dialect dialect) {
+        return !permissions.databases().allowsAll() || !dialect.has(Behavior.ACL_GETUSER_OMITS_DATABASES);
+    }
+
     /// Writes the map fields `commands`, `keys`, `channels` and `databases`.
-    private static void writePermissions(Permissions permissions, RespWriter reply) {
+    private static void writePermissions(Permissions permissions, Dialect dialect, RespWriter reply) {
         reply.bulk("commands");
         reply.bulk(permissions.commands().toString());
         reply.bulk("keys");
         reply.bulk(latin1Bytes(permissions.keys().toString()));
         reply.bulk("channels");
         reply.bulk(latin1Bytes(permissions.channels().toString()));
-        reply.bulk("databases");
-        reply.bulk(permissions.databases().toString());
+        if (showsDatabases(permissions, dialect)) {
+            reply.bulk("databases");
+            reply.bulk(
+                    permissions.databases() == DatabaseRules.NONE
+                            ? ""
+                            : permissions.databases().toString());
+        }
     }
 
     private static byte[] latin1Bytes(String latin1Text) {
@@ -156,7 +173,8 @@ public final class AclCommands implements Family {
                 allUsers.stream().mapToLong(AclUser::heapBytes).max().orElse(0);
         call.memory().reserveHeap(RULE_TEXT_COPIES_PER_REPLY * largestBytes);
         call.reply().array(allUsers.size());
-        allUsers.forEach(user -> call.reply().bulk(latin1Bytes(user.toString())));
+        allUsers.forEach(user -> call.reply()
+                .bulk(latin1Bytes("user " + user.name() + " " + user.account().format(call.dialect()))));
     }
 
     final Command aclUsers = runs("acl|users", ADMIN, NOSCRIPT, LOADING, STALE)
@@ -189,10 +207,7 @@ public final class AclCommands implements Family {
     /// Replies with the names of categories or commands. A subcommand is written like `config|get`.
     void aclCat(Call call) {
         var reply = call.reply();
-        if (call.count() > 3) {
-            throw CommandException.error(
-                    "unknown subcommand or wrong number of arguments for '" + call.at(1) + "'. Try ACL HELP.");
-        }
+        requireAtMostOneArgument(call);
         if (call.count() == 2) {
             reply.array(Category.values().length);
             for (var category : Category.values()) {
@@ -214,6 +229,13 @@ public final class AclCommands implements Family {
         throw CommandException.error("Unknown category '" + categoryName + "'");
     }
 
+    private static void requireAtMostOneArgument(Call call) {
+        if (call.count() > 3) {
+            throw CommandException.error(
+                    "unknown subcommand or wrong number of arguments for '" + call.at(1) + "'. Try ACL HELP.");
+        }
+    }
+
     final Command aclGenpass = runs("acl|genpass [bits:integer]", NOSCRIPT, LOADING, STALE)
             .does("Generates a random password.")
             .since("6.0.0", "O(1)")
@@ -221,10 +243,11 @@ public final class AclCommands implements Family {
 
     /// Replies with hexadecimal digits, four bits each.
     void aclGenpass(Call call) {
+        requireAtMostOneArgument(call);
         long bits = DEFAULT_PASSWORD_BITS;
         if (call.count() > 2) {
-            bits = call.at(2).isLong() ? call.at(2).toLong() : 0;
-            if (call.count() > 3 || bits <= 0 || bits > PASSWORD_BITS_MAX) {
+            bits = call.longAt(2);
+            if (bits <= 0 || bits > PASSWORD_BITS_MAX) {
                 throw CommandException.error(
                         "ACL GENPASS argument must be the number of bits for the output password, a"
                                 + " positive number up to " + PASSWORD_BITS_MAX);
@@ -244,6 +267,7 @@ public final class AclCommands implements Family {
 
     /// Replies with a map for each entry, the latest first; with RESET, replies with OK.
     void aclLog(Call call) {
+        requireAtMostOneArgument(call);
         if (call.count() == 3 && call.at(2).is("RESET")) {
             denialLog.clear();
             call.reply().ok();

@@ -185,7 +185,7 @@ public final class AclUser implements Authorization.UserWithRules {
         return configLineTokens;
     }
 
-    /// The user in the format of ACL LIST, which is also the format of a line in the ACL file.
+    /// The user as a line of the ACL file.
     @Override
     public String toString() {
         return "user " + nameAndRules();

@@ -4,8 +4,8 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Group;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Arguments;
-import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +50,19 @@ final class DatabaseRules {
         };
     }
 
+    /// The reason for a call that is not allowed. It names the database if an argument does, else the command.
+    Denial denialOf(Command command, Arguments call, int selectedDatabase) {
+        int index = switch (command.name) {
+            case "select" -> 1;
+            case "swapdb" -> allowsDatabase(call.at(1)) ? 2 : 1;
+            case "move" -> allowsDatabase(selectedDatabase) ? 2 : 0;
+            default -> 0;
+        };
+        return index == 0
+                ? new Denial(Denial.Reason.DATABASE, command.name, 0)
+                : Denial.of(Denial.Reason.DATABASE, call.at(index), index);
+    }
+
     /// An argument that is not a number is allowed here, because the command itself refuses it.
     private boolean allowsDatabase(Slice database) {
         return !database.isLong() || allowsDatabase(database.toLong());
@@ -68,10 +81,13 @@ final class DatabaseRules {
     ///
     /// @param commaSeparatedNumbers the database numbers, separated by commas
     static DatabaseRules parse(String commaSeparatedNumbers) throws RuleException {
-        var allowedDatabases = new LinkedHashSet<Integer>();
+        var allowedDatabases = new TreeSet<Integer>();
         for (var number : commaSeparatedNumbers.split(",", -1)) {
-            if (!number.matches("\\d{1,9}")) {
+            if (!number.matches("-?\\d{1,18}")) {
                 throw RuleException.syntaxError();
+            }
+            if (Long.parseLong(number) < 0 || Long.parseLong(number) > Integer.MAX_VALUE) {
+                throw new RuleException("The provided database ID is out of range");
             }
             allowedDatabases.add(Integer.parseInt(number));
         }
@@ -83,7 +99,7 @@ final class DatabaseRules {
         return allowedDatabases == null ? 0 : HEAP_BYTES_PER_DATABASE * allowedDatabases.size();
     }
 
-    /// The format of ACL GETUSER.
+    /// The format of ACL LIST.
     @Override
     public String toString() {
         if (allowedDatabases == null) {

@@ -80,7 +80,7 @@ public record Denial(Reason reason, String deniedObject, int argumentIndex) {
                 + switch (reason) {
                     case KEY -> "access the '" + deniedObject + "' key";
                     case CHANNEL -> "access the '" + deniedObject + "' channel";
-                    case DATABASE -> "access database";
+                    case DATABASE -> "access database " + deniedObject;
                     default -> "run the '" + deniedObject + "' command";
                 };
     }

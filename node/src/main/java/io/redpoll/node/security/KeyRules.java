@@ -62,9 +62,12 @@ final class KeyRules {
     /// Returns these rules with one more rule: `~pattern`, `%R~pattern`, `%W~pattern` or `%RW~pattern`.
     KeyRules withRule(String rule) throws RuleException {
         int tildeIndex = rule.indexOf('~');
+        if (tildeIndex < 0) {
+            return withRule(rule + "~"); // the pattern is empty
+        }
         var accessLetters =
                 rule.startsWith("%") && tildeIndex > 0 ? Ascii.toUpperCase(rule.substring(1, tildeIndex)) : "";
-        if (tildeIndex < 0 || (tildeIndex > 0 && !accessLetters.matches("R|W|RW|WR"))) {
+        if (tildeIndex > 0 && !accessLetters.matches("R|W|RW|WR")) {
             throw RuleException.syntaxError();
         }
         boolean reads = tildeIndex == 0 || accessLetters.contains("R");

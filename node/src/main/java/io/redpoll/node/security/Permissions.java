@@ -4,6 +4,8 @@ import com.google.common.base.Ascii;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.proto.resp.Arguments;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +38,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             return new Denial(Denial.Reason.COMMAND, command.name, 0);
         }
         if (!databases.allowsCall(command, call, database)) {
-            return new Denial(Denial.Reason.DATABASE, command.name, 0);
+            return databases.denialOf(command, call, database);
         }
         if (!keys.allowsAll() && command.hasKeys()) {
             command.findKeys(call, keyPositions);
@@ -142,14 +144,13 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     }
 
     /// The format of ACL LIST: the rules that create these permissions from [#NONE].
-    @Override
-    public String toString() {
+    String format(Dialect dialect) {
         var text = new StringBuilder(keys.toString());
         if (!text.isEmpty()) {
             text.append(' ');
         }
         text.append(channels.allowsAll() ? channels : ("resetchannels " + channels).strip());
-        if (!databases.allowsAll()) {
+        if (!databases.allowsAll() || dialect.has(Behavior.ACL_LIST_SHOWS_ALLDBS)) {
             text.append(' ').append(databases);
         }
         return text.append(' ').append(commands).toString();

@@ -14,6 +14,7 @@ import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.TextReply;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.security.Users;
 import io.redpoll.node.session.ClientOptions;
@@ -122,9 +123,13 @@ public final class ClientCommands implements Family {
     /// Replies with OK.
     void clientSetinfo(Call call) {
         if (call.at(2).is("LIB-NAME")) {
-            call.session().setLibraryName(ClientNames.requireValid(call.at(3), "lib-name"));
+            call.session()
+                    .setLibraryName(
+                            ClientNames.requireValid(call.at(3), call.at(2).toString()));
         } else if (call.at(2).is("LIB-VER")) {
-            call.session().setLibraryVersion(ClientNames.requireValid(call.at(3), "lib-ver"));
+            call.session()
+                    .setLibraryVersion(
+                            ClientNames.requireValid(call.at(3), call.at(2).toString()));
         } else {
             throw CommandException.error("Unrecognized option '" + call.at(2) + "'");
         }
@@ -171,7 +176,7 @@ public final class ClientCommands implements Family {
     /// Replies with 1, or with 0 if the client is not blocked. The blocked client gets the reply for a timeout; with
     /// ERROR, an error.
     void clientUnblock(Call call) {
-        if (call.count() > 4) {
+        if (call.count() > 4 && !call.dialect().has(Behavior.CLIENT_IGNORES_EXTRA_ARGUMENTS)) {
             throw CommandException.error(
                     "unknown subcommand or wrong number of arguments for '" + call.at(1) + "'. Try CLIENT HELP.");
         }
@@ -269,11 +274,10 @@ public final class ClientCommands implements Family {
     /// Replies with OK. The commands of this connection treat no key as expired, because the server from which they
     /// come decides when keys are deleted.
     void clientImportSource(Call call) {
-        boolean isOn = parseOnOff(call);
-        if (isOn && !isInImportMode.getAsBoolean()) {
+        if (!call.at(2).is("OFF") && !isInImportMode.getAsBoolean()) {
             throw CommandException.error("Server is not in import mode");
         }
-        call.session().options().setImportSource(isOn);
+        call.session().options().setImportSource(parseOnOff(call));
         call.reply().ok();
     }
 

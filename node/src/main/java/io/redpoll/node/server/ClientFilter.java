@@ -6,6 +6,7 @@ import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.security.Users;
 import io.redpoll.node.session.Session;
@@ -140,7 +141,10 @@ final class ClientFilter {
 
     private Predicate<Session> parseCriterion(String criterionName, boolean isNegated, Options options) {
         return switch (criterionName) {
-            case ID_CRITERION -> isNegated ? parseExcludedIds(options) : parseIds(options);
+            case ID_CRITERION ->
+                isNegated || call.dialect().has(Behavior.CLIENT_IDS_MUST_BE_POSITIVE)
+                        ? parsePositiveIds(options, isNegated ? excludedClientIds : includedClientIds)
+                        : parseIds(options);
             case "TYPE" -> {
                 var type = ClientType.parse(options.value());
                 yield session -> type == ClientType.of(session);
@@ -205,8 +209,8 @@ final class ClientFilter {
         return session -> includedClientIds.contains(session.id());
     }
 
-    /// Parses the client ids of `NOT-ID`, which only Valkey has.
-    private Predicate<Session> parseExcludedIds(Options options) {
+    /// Parses client ids as Valkey does, and adds them to a set.
+    private Predicate<Session> parsePositiveIds(Options options, Set<Long> into) {
         do {
             var id = options.value();
             if (!id.isLong()) {
@@ -215,10 +219,10 @@ final class ClientFilter {
             if (id.toLong() < 1) {
                 throw CommandException.error("client-id should be greater than 0");
             }
-            excludedClientIds.add(id.toLong());
+            into.add(id.toLong());
         } while (options.hasArgumentsLeft(1)
                 && call.at(options.argumentIndex() + 1).isLong());
-        return session -> excludedClientIds.contains(session.id());
+        return session -> into.contains(session.id());
     }
 
     /// As in Redis: in CLIENT LIST, an argument after an id that is not a criterion must be an id, too.

@@ -10,6 +10,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.dispatch.Pauses;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.time.MonotonicClock;
@@ -48,11 +49,11 @@ public final class ClientPauseCommands implements Family {
     /// Replies with OK. From then on commands wait, CLIENT UNPAUSE included; with WRITE only those that may write. No
     /// key expires or is evicted meanwhile. An existing pause that is longer or stricter stays as it is.
     void clientPause(Call call) {
-        if (call.count() > 4) {
+        if (call.count() > 4 && !call.dialect().has(Behavior.CLIENT_IGNORES_EXTRA_ARGUMENTS)) {
             throw CommandException.error(
                     "unknown subcommand or wrong number of arguments for '" + call.at(1) + "'. Try CLIENT HELP.");
         }
-        boolean pausesAllCommands = call.count() == 3 || call.at(3).is("ALL");
+        boolean pausesAllCommands = call.count() != 4 || call.at(3).is("ALL");
         if (!pausesAllCommands && !call.at(3).is("WRITE")) {
             throw CommandException.error("CLIENT PAUSE mode must be WRITE or ALL");
         }
