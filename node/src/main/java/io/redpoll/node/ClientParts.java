@@ -1,6 +1,7 @@
 package io.redpoll.node;
 
 import io.redpoll.node.config.Config;
+import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.pubsub.Channels;
 import io.redpoll.node.server.ConfiguredLimits;
@@ -17,7 +18,7 @@ final class ClientParts {
 
     /// @throws IOException if the audit log cannot be opened
     ClientParts(Config config, StorageParts storageParts, Clock clock) throws IOException {
-        userAccounts = new UserAccounts(config, storageParts.dataDirectory, clock);
+        userAccounts = new UserAccounts(config, ServerConfig.dialect(config), storageParts.dataDirectory, clock);
         clientLimits = new ConfiguredLimits(config, storageParts.keyspaceConfig, userAccounts.users());
         sessions = new Sessions(clientLimits);
         pubSubChannels = new Channels(clientLimits::subscriberOutputBytesMax);

@@ -1,5 +1,6 @@
 package io.redpoll.node;
 
+import io.redpoll.node.cluster.ClusterInfoSection;
 import io.redpoll.node.cluster.ClusterSection;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.JournalDirectives;
@@ -7,9 +8,11 @@ import io.redpoll.node.config.MonitoringConfig;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.introspection.CommandStatsSection;
+import io.redpoll.node.introspection.HotKeysSection;
 import io.redpoll.node.introspection.LatencyStatsSection;
 import io.redpoll.node.introspection.MemoryFacts;
 import io.redpoll.node.introspection.MemorySection;
+import io.redpoll.node.introspection.ScriptingEnginesSection;
 import io.redpoll.node.metrics.InfoSection;
 import io.redpoll.node.replication.ShardMember;
 import io.redpoll.node.server.ClientsSection;
@@ -23,6 +26,7 @@ import io.redpoll.node.server.NodeHelloInfo;
 import io.redpoll.node.server.RespServer;
 import io.redpoll.node.server.ServerSection;
 import io.redpoll.node.server.StatsSection;
+import io.redpoll.node.server.ThreadsSection;
 import io.redpoll.node.server.TlsSection;
 import java.util.List;
 import java.util.function.Supplier;
@@ -43,6 +47,7 @@ final class InfoParts {
             StorageParts storageParts,
             ClientParts clientParts,
             ObserverParts observerParts,
+            DispatchParts dispatch,
             ScriptingParts scripting,
             PersistenceParts persistence,
             MaintenanceParts maintenance,
@@ -55,7 +60,7 @@ final class InfoParts {
                 core.servingState(),
                 shardMember::isReportedAsMaster,
                 () -> ClusterConfig.availabilityZone(config));
-        memoryFacts = new MemoryFacts(core.keyspace(), clientParts.sessions, core.journal());
+        memoryFacts = new MemoryFacts(core.keyspace(), clientParts.sessions, core.journal(), core.clock());
         statsSection = new StatsSection(
                 core.counters(),
                 clientParts.sessions,
@@ -79,7 +84,8 @@ final class InfoParts {
                         clientParts.sessions,
                         clientParts.clientLimits,
                         observerParts.blockedClientWaits,
-                        observerParts.keyspaceObservers.watches()),
+                        observerParts.keyspaceObservers.watches(),
+                        dispatch.clientPauses),
                 new MemorySection(
                         memoryFacts,
                         storageParts.keyspaceConfig,
@@ -88,19 +94,23 @@ final class InfoParts {
                         core.keyspace(),
                         maintenance.defragmenter),
                 persistence.createInfoSection(),
+                new ThreadsSection(clientParts.sessions),
                 statsSection,
                 shardMember.infoSection(() -> JournalDirectives.of(config)),
                 new TlsSection(peerParts.tlsContext, core.clock()),
                 new CpuSection(),
+                new HotKeysSection(dispatch.commandLogs.hotKeySearch),
                 new ModulesSection(),
-                new CommandStatsSection(core.commandTable(), core.counters()),
+                new CommandStatsSection(core.commandTable(), core.counters(), helloInfo.dialect()),
                 new ErrorsSection(core.counters()),
                 new LatencyStatsSection(core.commandTable(), core.counters(), () -> MonitoringConfig.of(config)),
                 new ClusterSection(
                         core.servingState(),
                         () -> cluster == null ? 0 : cluster.pubSubBus().connectedNodeCount(),
                         () -> cluster == null ? 0 : cluster.pubSubBus().droppedMessageCount()),
-                new KeyspaceSection(core.keyspace()),
+                new ClusterInfoSection(core.servingState()),
+                new ScriptingEnginesSection(scripting.scriptCache(), scripting.functionRegistry()),
+                new KeyspaceSection(core.keyspace(), helloInfo.dialect()),
                 new KeySizesSection(core.keyspace(), storageParts.keyspaceConfig)));
     }
 }

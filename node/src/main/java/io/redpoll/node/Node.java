@@ -139,6 +139,7 @@ public final class Node implements AutoCloseable {
                 storageParts,
                 clientParts,
                 observers,
+                dispatchParts,
                 scriptingParts,
                 persistenceParts,
                 maintenanceParts,

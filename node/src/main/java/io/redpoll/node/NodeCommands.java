@@ -105,7 +105,7 @@ final class NodeCommands {
                 new ModuleCommands(),
                 new ServerCommands(infoParts.infoSections, keyspace, core.clock(), shutdown),
                 new CommandCommands(core.commandTable()),
-                new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
+                new LolwutCommands(Version.VERSION),
                 new MonitorCommands(dispatch.monitorClients),
                 new SlowlogCommands(dispatch.commandLogs),
                 new HotKeysCommands(dispatch.commandLogs.hotKeySearch, state, core.clock()),

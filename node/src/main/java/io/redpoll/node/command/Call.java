@@ -324,6 +324,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
         return keyspaceAccess == null ? Dialect.COMMON : keyspaceAccess.dialect();
     }
 
+    /// The dialect whose name and version the node reports, which `extended-redis-compatibility` changes.
+    public Dialect reportedDialect() {
+        return keyspaceAccess == null ? Dialect.COMMON : keyspaceAccess.reportedDialect();
+    }
+
     /// The whole keyspace, for code shared with callers that are not commands.
     @Override
     public Access dataAccess() {

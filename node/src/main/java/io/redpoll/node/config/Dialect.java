@@ -9,6 +9,7 @@ import com.google.common.collect.ImmutableList;
 import com.google.common.collect.ImmutableSet;
 import io.redpoll.node.config.DialectTable.Kind;
 import io.redpoll.node.config.DialectTable.Row;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -25,6 +26,7 @@ public enum Dialect {
     private final String reportedRedisVersion;
     private final ImmutableSet<Behavior> behaviors;
     private final ImmutableList<ErrorWording> errorWordings;
+    private final ImmutableList<ErrorWording> brandWordings;
 
     Dialect(String serverName, String serverVersion, String reportedRedisVersion) {
         this.serverName = serverName;
@@ -32,7 +34,12 @@ public enum Dialect {
         this.reportedRedisVersion = reportedRedisVersion;
         this.behaviors =
                 rows(Kind.BEHAVIOR).keySet().stream().map(Behavior::valueOf).collect(toImmutableEnumSet());
-        this.errorWordings = rows(Kind.ERROR).entrySet().stream()
+        this.errorWordings = wordings(Kind.ERROR);
+        this.brandWordings = wordings(Kind.BRAND);
+    }
+
+    private ImmutableList<ErrorWording> wordings(Kind kind) {
+        return rows(kind).entrySet().stream()
                 .map(row -> ErrorWording.of(row.getKey(), row.getValue()))
                 .collect(toImmutableList());
     }
@@ -56,17 +63,28 @@ public enum Dialect {
     /// @param error the code and the message; not changed
     /// @return the same array if the dialect has no other wording
     public byte[] reword(byte[] error) {
-        if (errorWordings.isEmpty()) {
-            return error;
+        return reword(error, errorWordings);
+    }
+
+    /// A text with the name of this dialect's product in it.
+    ///
+    /// @return the same array if the text does not name the product
+    public byte[] brand(byte[] text) {
+        return reword(text, brandWordings);
+    }
+
+    private static byte[] reword(byte[] original, List<ErrorWording> wordings) {
+        if (wordings.isEmpty()) {
+            return original;
         }
-        var text = new String(error, ISO_8859_1);
-        for (var wording : errorWordings) {
+        var text = new String(original, ISO_8859_1);
+        for (var wording : wordings) {
             var reworded = wording.reword(text);
             if (reworded != null) {
                 return reworded.getBytes(ISO_8859_1);
             }
         }
-        return error;
+        return original;
     }
 
     /// The name of the server in HELLO.

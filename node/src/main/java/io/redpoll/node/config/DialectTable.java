@@ -19,6 +19,18 @@ public final class DialectTable {
         /// The subject is the text of an error, with its code, and the value replaces it. Each `{}` in the subject
         /// stands for any text, which the value repeats at its `{}` of the same number in order.
         ERROR,
+
+        /// Like [#ERROR], for an error, a line of INFO or another text that names the product.
+        /// `extended-redis-compatibility` turns these rows off.
+        BRAND,
+
+        /// The subject is the title of a section of INFO, and optionally a colon and some of its fields. The value
+        /// is `shown` (only these dialects have it), `hidden`, `on request` (not in INFO without arguments),
+        /// `named NAME`, or `always VALUE` (added, because nothing here corresponds to it).
+        INFO,
+
+        /// The subject is a field of CLIENT LIST that only these dialects have, and the value describes it.
+        CLIENT,
     }
 
     /// One difference.

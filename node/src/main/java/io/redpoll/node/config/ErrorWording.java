@@ -5,7 +5,7 @@ import com.google.common.collect.ImmutableList;
 import com.google.errorprone.annotations.Immutable;
 import org.jspecify.annotations.Nullable;
 
-/// A row of the kind [DialectTable.Kind#ERROR], with both texts split at their placeholders.
+/// A row of the kind [DialectTable.Kind#ERROR] or `BRAND`, with both texts split at their placeholders.
 @Immutable
 record ErrorWording(ImmutableList<String> ownParts, ImmutableList<String> dialectParts) {
     private static final Splitter AT_PLACEHOLDERS = Splitter.on("{}");

@@ -17,6 +17,7 @@ public final class KeyspaceConfig {
 
     private final int databaseCount;
     private final Dialect dialect;
+    private volatile boolean reportsRedis;
     private volatile long maxmemoryBytes;
     private volatile EvictionPolicy evictionPolicy = EvictionPolicy.NOEVICTION;
     private volatile int evictionSampleCount = EVICTION_SAMPLES_DEFAULT;
@@ -47,6 +48,16 @@ public final class KeyspaceConfig {
 
     public Dialect dialect() {
         return dialect;
+    }
+
+    /// The dialect whose name and version the node reports: with `extended-redis-compatibility`, not Valkey.
+    public Dialect reportedDialect() {
+        return reportsRedis && dialect.has(Behavior.REPORTS_VALKEY_VERSION) ? Dialect.COMMON : dialect;
+    }
+
+    public KeyspaceConfig setReportsRedis(boolean isOn) {
+        reportsRedis = isOn;
+        return this;
     }
 
     public int databaseCount() {

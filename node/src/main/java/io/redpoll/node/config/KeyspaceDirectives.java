@@ -23,6 +23,7 @@ public final class KeyspaceDirectives {
             ALL.number("lfu-decay-time", KeyspaceConfig.LFU_DECAY_MINUTES_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<Boolean> IMPORT_MODE = ALL.yesNo("import-mode", false);
     static final Setting<Boolean> KEY_MEMORY_HISTOGRAMS = ALL.yesNo("key-memory-histograms", false);
+    static final Setting<Boolean> EXTENDED_REDIS_COMPATIBILITY = ALL.yesNo("extended-redis-compatibility", false);
     static final Setting<Boolean> ACTIVEDEFRAG = ALL.yesNo("activedefrag", DefragConfig.DEFAULT.isEnabled());
     static final Setting<Long> ACTIVE_DEFRAG_IGNORE_BYTES =
             ALL.byteSize("active-defrag-ignore-bytes", DefragConfig.DEFAULT.wastedBytesMin(), 1, Long.MAX_VALUE);
@@ -43,6 +44,7 @@ public final class KeyspaceDirectives {
             int lfuLogFactor,
             int lfuDecayMinutes,
             boolean isImportMode,
+            boolean reportsRedis,
             DefragConfig defragConfig,
             EncodingConfig encodingLimits) {
         static Values of(Config config) {
@@ -54,6 +56,7 @@ public final class KeyspaceDirectives {
                     config.get(LFU_LOG_FACTOR),
                     config.get(LFU_DECAY_TIME),
                     config.get(IMPORT_MODE),
+                    config.get(EXTENDED_REDIS_COMPATIBILITY),
                     new DefragConfig(
                             config.get(ACTIVEDEFRAG),
                             config.get(ACTIVE_DEFRAG_IGNORE_BYTES),
@@ -73,6 +76,7 @@ public final class KeyspaceDirectives {
                     .setLfuLogFactor(lfuLogFactor)
                     .setLfuDecayMinutes(lfuDecayMinutes)
                     .setImportMode(isImportMode)
+                    .setReportsRedis(reportsRedis)
                     .setDefragConfig(defragConfig)
                     .setEncodingLimits(encodingLimits);
         }

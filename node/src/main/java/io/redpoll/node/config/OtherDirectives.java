@@ -136,7 +136,7 @@ final class OtherDirectives {
         declareIgnoredYesNo("dynamic-hz", true);
         declareIgnoredChoice("enable-module-command", "no", "no", "yes", "local")
                 .immutable();
-        declareIgnoredYesNo("extended-redis-compatibility", false);
+
         declareIgnoredYesNo("hide-user-data-from-log", false);
         declareIgnoredNumber("hz", 10, 0, INT_MAX);
         declareIgnoredText("ignore-warnings", "");

@@ -178,6 +178,7 @@ final class CommandTimer {
         counters.clearIfStatsWereReset();
         counters.commandCounters.recordDurationOnly(command.id(), tookNs, logLimits.tracksLatency());
         if (tookNs >= logLimits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            counters.countSlowCall(command.id(), tookNs);
             commandLogs.addEntry(commandLogs.slowLog, call, session, tookNs / 1000, logLimits.slowLogEntriesMax());
         }
     }
@@ -266,6 +267,7 @@ final class CommandTimer {
         var command = call.command();
         commandLogs.latencyEvents.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
         if (tookNs >= logLimits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            counters.countSlowCall(command.id(), tookNs);
             commandLogs.addEntry(
                     commandLogs.slowLog, call, call.session(), tookNs / 1000, logLimits.slowLogEntriesMax());
         }

@@ -485,7 +485,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     private byte[] textOf(CommandException error) {
-        return access.dialect().reword(error.wireBytes());
+        return access.reportedDialect().brand(access.dialect().reword(error.wireBytes()));
     }
 
     private void recordCallStats(

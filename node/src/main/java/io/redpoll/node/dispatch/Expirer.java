@@ -198,12 +198,16 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     public void beforeRemoval(int database, Slice key, Removal cause) {
         journaller.recordRemoval(database, key);
         notifier.beforeRemoval(database, key, cause);
+        if (cause == Removal.EXPIRED) {
+            counters.activelyExpiredKeys.increment();
+        }
     }
 
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
         journaller.recordRemoval(database, key, fields);
         notifier.beforeFieldExpiry(database, key, fields, all);
+        counters.activelyExpiredSubkeys.add(fields.count());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.session.Waiting;
 import io.redpoll.node.store.SlotLocks;
@@ -151,6 +152,24 @@ public final class Pauses {
         return clientPauseDurationMs == 0
                 ? 0
                 : clientPauseDurationMs - TimeUnit.NANOSECONDS.toMillis(nowNs - clientPauseStartedAtNs);
+    }
+
+    /// Writes the fields of INFO about the current pause.
+    ///
+    /// @param nowNs the current time of the monotonic clock
+    public synchronized void writeInfo(InfoLines to, long nowNs) {
+        var reason = "none";
+        if (servingState.hasRestriction(CLIENT_PAUSE_MASK)) {
+            reason = "client_pause";
+        } else if (servingState.hasRestriction(ServingState.SHUTTING_DOWN)) {
+            reason = "shutdown_in_progress";
+        } else if (servingState.hasRestriction(ServingState.PAUSED_FOR_HAND_OVER)) {
+            reason = "failover_in_progress";
+        }
+        var actions = servingState.hasRestriction(ServingState.ALL_PAUSED) ? "all" : "write";
+        to.addField("paused_reason", reason)
+                .addField("paused_actions", reason.equals("none") ? "none" : actions)
+                .addField("paused_timeout_milliseconds", Math.max(0, clientPauseRemainingMs(nowNs)));
     }
 
     /// CLIENT UNPAUSE.

@@ -7,6 +7,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.config.Dialect;
 import java.util.SplittableRandom;
 
 /// LOLWUT: a picture, because Redis has one.
@@ -22,11 +23,10 @@ public final class LolwutCommands implements Family {
         {"  __  ", " (__)_", "  \\_/=>"},
     };
 
-    private final String versionLine;
+    private final String redpollVersion;
 
-    /// @param versionLine the text of the last line
-    public LolwutCommands(String versionLine) {
-        this.versionLine = versionLine;
+    public LolwutCommands(String redpollVersion) {
+        this.redpollVersion = redpollVersion;
     }
 
     @Override
@@ -58,7 +58,14 @@ public final class LolwutCommands implements Family {
         call.reply()
                 .verbatim(
                         "txt",
-                        drawPicture(new SplittableRandom(seed), columns, birdRowCount) + "\n" + versionLine + "\n");
+                        drawPicture(new SplittableRandom(seed), columns, birdRowCount) + "\n"
+                                + versionLine(call.reportedDialect()) + "\n");
+    }
+
+    private String versionLine(Dialect dialect) {
+        var server = dialect.serverName();
+        return "Redpoll " + redpollVersion + ", " + Character.toUpperCase(server.charAt(0)) + server.substring(1)
+                + " ver. " + dialect.serverVersion();
     }
 
     private static int clampDimension(long requestedSize) {

@@ -2,6 +2,7 @@ package io.redpoll.node.introspection;
 
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
@@ -24,8 +25,12 @@ public final class MemoryFacts {
     private final Journal journal;
     private final AtomicLong peakUsedBytes = new AtomicLong();
     private final long usedBytesAtStartup;
+    private final Clock clock;
+    private volatile long peakAtMs;
 
-    public MemoryFacts(Keyspace keyspace, Sessions sessions, Journal journal) {
+    public MemoryFacts(Keyspace keyspace, Sessions sessions, Journal journal, Clock clock) {
+        this.clock = clock;
+        this.peakAtMs = clock.nowMs();
         this.keyspace = keyspace;
         this.sessions = sessions;
         this.journal = journal;
@@ -34,7 +39,21 @@ public final class MemoryFacts {
 
     /// Updates the peak of used memory. Called periodically.
     public void updatePeak() {
-        peakUsedBytes.accumulateAndGet(keyspace.usedMemory(), Math::max);
+        raisePeakTo(keyspace.usedMemory());
+    }
+
+    /// @return the new peak
+    private long raisePeakTo(long usedBytes) {
+        long before = peakUsedBytes.getAndAccumulate(usedBytes, Math::max);
+        if (usedBytes > before) {
+            peakAtMs = clock.nowMs();
+        }
+        return Math.max(before, usedBytes);
+    }
+
+    /// When the peak was reached, in milliseconds since 1970.
+    long peakAtMs() {
+        return peakAtMs;
     }
 
     /// The current values in bytes, and what Redis derives from them (object.c, getMemoryOverheadData).
@@ -94,7 +113,7 @@ public final class MemoryFacts {
         }
         return new Now(
                 usedBytes,
-                peakUsedBytes.accumulateAndGet(usedBytes, Math::max),
+                raisePeakTo(usedBytes),
                 usedBytesAtStartup,
                 Math.max(usedBytes, keyspace.reservedMemory()),
                 readResidentBytes(),

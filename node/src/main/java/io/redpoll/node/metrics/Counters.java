@@ -17,6 +17,10 @@ public final class Counters {
 
     /// Expired fields of hashes that were removed.
     public final LongAdder expiredHashFields = new LongAdder();
+    /// The part of [#expiredKeys] that was removed in the background.
+    public final LongAdder activelyExpiredKeys = new LongAdder();
+    /// The part of [#expiredSubkeys] that was removed in the background.
+    public final LongAdder activelyExpiredSubkeys = new LongAdder();
 
     /// Nanoseconds spent on finding and removing expired keys and fields.
     public final LongAdder expiryCycleTotalNs = new LongAdder();
@@ -42,6 +46,7 @@ public final class Counters {
     /// The durations for which a thread has no histogram, by the command's id. Each histogram is its own lock.
     private final Map<Integer, LatencyHistogram> sharedHistogramsByCommandId = new ConcurrentHashMap<>();
 
+    private final Map<Integer, SlowCalls> slowCallsByCommandId = new ConcurrentHashMap<>();
     private final List<Runnable> resetListeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger statsResetCount = new AtomicInteger();
     private volatile boolean isSlotCountingEnabled;
@@ -107,6 +112,18 @@ public final class Counters {
             }
         }
         return sum;
+    }
+
+    void countSlowCall(int commandId, long tookNs) {
+        slowCallsByCommandId.merge(commandId, new SlowCalls(1, tookNs, tookNs), SlowCalls::plus);
+    }
+
+    public SlowCalls slowCallsOf(int commandId) {
+        return slowCallsByCommandId.getOrDefault(commandId, SlowCalls.NONE);
+    }
+
+    public SlowCalls slowCallsOfAllCommands() {
+        return slowCallsByCommandId.values().stream().reduce(SlowCalls.NONE, SlowCalls::plus);
     }
 
     /// Starts or stops counting the cost of commands for each slot.
@@ -177,6 +194,9 @@ public final class Counters {
         slotCountingSinceNs = System.nanoTime();
         expiredKeys.reset();
         expiredHashFields.reset();
+        activelyExpiredKeys.reset();
+        activelyExpiredSubkeys.reset();
+        slowCallsByCommandId.clear();
         expiryCycleTotalNs.reset();
         evictedKeys.reset();
         evictedScripts.reset();

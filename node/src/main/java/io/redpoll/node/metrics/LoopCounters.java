@@ -79,4 +79,9 @@ public final class LoopCounters {
     boolean isCurrentForResetCount(int statsResetCount) {
         return seenStatsResetCount == statsResetCount;
     }
+
+    /// Counts a call that has reached the threshold of the slow log.
+    public void countSlowCall(int commandId, long tookNs) {
+        nodeCounters.countSlowCall(commandId, tookNs);
+    }
 }

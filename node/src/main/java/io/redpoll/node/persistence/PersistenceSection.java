@@ -58,6 +58,7 @@ public final class PersistenceSection implements InfoSection {
         to.addField("rdb_last_bgsave_time_sec", rdbSaver.lastDurationSeconds());
         to.addField("rdb_current_bgsave_time_sec", rdbSaver.currentDurationSeconds());
         to.addField("rdb_saves", rdbSaver.successfulSaveCount());
+        to.addField("rdb_saves_consecutive_failures", rdbSaver.consecutiveFailures());
         to.addField("rdb_last_cow_size", 0);
         to.addField("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
         to.addField("rdb_last_load_keys_loaded", recovery.loader().progress().keysLoaded());

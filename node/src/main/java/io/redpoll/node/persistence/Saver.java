@@ -102,6 +102,7 @@ public final class Saver implements AutoCloseable {
     private volatile @Nullable Snapshot currentSnapshot;
     private volatile @Nullable RdbSnapshotEncoder currentEncoder;
     private volatile boolean hasLastSaveFailed;
+    private final LongAdder consecutiveFailures = new LongAdder();
     private volatile long startedAtNs;
     private volatile long lastDurationSeconds = -1;
     private volatile long lastSavedAtMs;
@@ -577,6 +578,11 @@ public final class Saver implements AutoCloseable {
         boolean failed = savedCounters == null && (hasLastSaveFailed || isFailure);
         updateWriteRefusal(failed);
         hasLastSaveFailed = failed;
+        if (savedCounters != null) {
+            consecutiveFailures.reset();
+        } else if (isFailure) {
+            consecutiveFailures.increment();
+        }
     }
 
     /// Refuses writes or accepts them again, depending on the result of the last snapshot and on the configuration.
@@ -607,6 +613,11 @@ public final class Saver implements AutoCloseable {
 
     public boolean hasLastSaveFailed() {
         return hasLastSaveFailed;
+    }
+
+    /// The number of saves that have failed since the last one that succeeded.
+    public long consecutiveFailures() {
+        return consecutiveFailures.sum();
     }
 
     /// Duration of the last save in the background; −1 before the first.

@@ -68,7 +68,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with one line in the format of CLIENT LIST.
     void clientInfo(Call call) {
-        call.reply().verbatim("txt", ClientLine.format(call.session()) + "\n");
+        call.reply().verbatim("txt", new ClientLine(call.dialect()).format(call.session()) + "\n");
     }
 
     final Command clientList = runs("client|list " + ClientFilter.CRITERIA_SYNTAX, ADMIN, NOSCRIPT, LOADING, STALE)
@@ -80,12 +80,13 @@ public final class ClientCommands implements Family {
     /// Replies with a line for each client, ordered by id.
     void clientList(Call call) {
         var filter = ClientFilter.forClientList(call, users, databaseCount);
+        var line = new ClientLine(call.dialect());
         var matchingSessions =
                 sessions.all().stream().filter(filter::matches).sorted(Comparator.comparingLong(Session::id));
         TextReply.send(
                 call,
-                text -> matchingSessions.forEach(session ->
-                        text.rawBytes((ClientLine.format(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
+                text -> matchingSessions.forEach(
+                        session -> text.rawBytes((line.format(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
     }
 
     final Command clientSetname = runs("client|setname connection-name", NOSCRIPT, LOADING, STALE)

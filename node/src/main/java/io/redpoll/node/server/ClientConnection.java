@@ -316,6 +316,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
         sessions.countBytesReceived(readBytes);
+        session.info().countSocketRead();
         if (isOverMaxClients
                 && !session.isClosing()
                 && (bytesReceived > readBytes || !SurplusConnections.isPeerHandshake(received))) {

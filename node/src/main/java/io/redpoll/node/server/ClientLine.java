@@ -1,9 +1,12 @@
 package io.redpoll.node.server;
 
 import com.google.common.base.Ascii;
+import io.redpoll.node.config.Dialect;
+import io.redpoll.node.config.DialectTable.Kind;
 import io.redpoll.node.session.ClientBudget;
 import io.redpoll.node.session.Session;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 
 /// A session as CLIENT LIST and CLIENT INFO show it: Redis's fields in Redis's order. Values that another event loop
 /// changes may be slightly out of date.
@@ -11,9 +14,14 @@ public final class ClientLine {
     /// A longer name is cut, because thousands of clients can have the same user.
     private static final int USER_NAME_LENGTH_MAX = 1024;
 
-    private ClientLine() {}
+    /// The dialect's rows of the kind [Kind#CLIENT].
+    private final Set<String> optionalFields;
 
-    public static String format(Session session) {
+    public ClientLine(Dialect dialect) {
+        optionalFields = dialect.rows(Kind.CLIENT).keySet();
+    }
+
+    public String format(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
         var lastCommandName = session.info().lastCommandName();
@@ -31,7 +39,7 @@ public final class ClientLine {
                 + " age=" + session.info().ageSeconds()
                 + " idle=" + session.info().idleSeconds()
                 + " flags=" + flagLettersOf(session)
-                + " db=" + session.db()
+                + optionalField("capa", session.options().followsRedirects() ? "r" : "") + " db=" + session.db()
                 + " sub=" + session.subscriptions().channelCount()
                 + " psub=" + session.subscriptions().patternCount()
                 + " ssub=" + session.subscriptions().shardChannelCount()
@@ -46,7 +54,8 @@ public final class ClientLine {
                 + " obl=" + 0 // a reply in progress is no output yet
                 + " oll=" + connection.outputBufferCount()
                 + " omem=" + outputBytes
-                + " tot-mem=" + ClientBudget.bytesHeldBy(session)
+                + optionalField("omem-shared", 0) + optionalField("omem-unshared", outputBytes) + " tot-mem="
+                + ClientBudget.bytesHeldBy(session)
                 + " events=" + (outputBytes > 0 ? "rw" : "r")
                 + " cmd=" + (lastCommandName == null ? "NULL" : lastCommandName)
                 + " user=" + Ascii.truncate(session.user().name(), USER_NAME_LENGTH_MAX, "...")
@@ -54,9 +63,16 @@ public final class ClientLine {
                 + " resp=" + session.reply().protocol()
                 + " lib-name=" + asciiString(session.info().libraryName())
                 + " lib-ver=" + asciiString(session.info().libraryVersion())
-                + " tot-net-in=" + connection.bytesReceived()
+                + optionalField("io-thread", 0) + " tot-net-in=" + connection.bytesReceived()
                 + " tot-net-out=" + connection.bytesSent()
-                + " tot-cmds=" + session.info().commandCount();
+                + " tot-cmds=" + session.info().commandCount()
+                + optionalField("read-events", session.info().socketReadCount())
+                + optionalField("avg-pipeline-len-sum", session.info().commandCount())
+                + optionalField("avg-pipeline-len-cnt", session.info().socketReadCount());
+    }
+
+    private String optionalField(String name, Object value) {
+        return optionalFields.contains(name) ? " " + name + "=" + value : "";
     }
 
     private static String asciiString(byte[] ascii) {

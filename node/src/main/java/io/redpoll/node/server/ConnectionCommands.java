@@ -193,9 +193,9 @@ public final class ConnectionCommands implements Family {
         var availabilityZone = helloInfo.availabilityZone();
         reply.map(6 + (role == null ? 0 : 1) + (availabilityZone.isEmpty() ? 0 : 1));
         reply.bulk("server");
-        reply.bulk(helloInfo.dialect().serverName());
+        reply.bulk(call.reportedDialect().serverName());
         reply.bulk("version");
-        reply.bulk(helloInfo.dialect().serverVersion());
+        reply.bulk(call.reportedDialect().serverVersion());
         reply.bulk("proto");
         reply.integer(reply.protocol());
         reply.bulk("id");

@@ -3,6 +3,7 @@ package io.redpoll.node.server;
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.TextReply;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import java.nio.charset.StandardCharsets;
@@ -29,35 +30,41 @@ public final class Info {
         for (int i = 1; i < call.count(); i++) {
             sectionNames.add(call.at(i).toString());
         }
+        var reported = call.reportedDialect();
         TextReply.send(
                 call,
                 text -> writeSections(
-                        sectionNames, line -> text.rawBytes((line + "\r\n").getBytes(StandardCharsets.UTF_8))));
+                        sectionNames,
+                        call.dialect(),
+                        line -> text.rawBytes(reported.brand((line + "\r\n").getBytes(StandardCharsets.UTF_8)))));
     }
 
-    /// The lines of `INFO everything`.
+    /// The lines of `INFO everything`, with the sections and names of the default dialect.
     public Stream<String> linesOfAllSections() {
         var lines = Stream.<String>builder();
-        writeSections(Set.of("everything"), lines);
+        writeSections(Set.of("everything"), Dialect.COMMON, lines);
         return lines.build();
     }
 
     /// Writes the sections with these names, which are not case-sensitive. Unknown names are ignored.
     ///
     /// @param sectionNames section titles, `default`, `all` or `everything`; no name means `default`
-    private void writeSections(Set<String> sectionNames, Consumer<String> lineConsumer) {
+    private void writeSections(Set<String> sectionNames, Dialect dialect, Consumer<String> lineConsumer) {
         var lowerCaseNames = new TreeSet<String>();
         for (var name : sectionNames) {
             lowerCaseNames.add(Ascii.toLowerCase(name));
         }
         boolean showsAllSections = lowerCaseNames.contains("all") || lowerCaseNames.contains("everything");
         boolean showsDefaultSections = sectionNames.isEmpty() || lowerCaseNames.contains("default");
-        var lines = new InfoLines(lineConsumer);
+        var layout = InfoLayout.of(dialect);
+        var lines = new InfoLines(line -> layout.writeLine(line, lineConsumer));
         for (var section : sections) {
-            if (showsAllSections
-                    || (showsDefaultSections && section.isShownByDefault())
-                    || lowerCaseNames.contains(Ascii.toLowerCase(section.title()))) {
+            if (layout.has(section)
+                    && (showsAllSections
+                            || (showsDefaultSections && layout.showsByDefault(section))
+                            || lowerCaseNames.contains(section.name()))) {
                 section.writeFields(lines.beginSection(section.title()));
+                layout.addedLines(section).forEach(lineConsumer);
             }
         }
     }

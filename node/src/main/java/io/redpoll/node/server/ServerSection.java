@@ -1,7 +1,7 @@
 package io.redpoll.node.server;
 
 import io.netty.channel.epoll.Epoll;
-import io.redpoll.node.config.Dialect;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
@@ -56,7 +56,7 @@ public final class ServerSection implements InfoSection {
         long uptimeSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedAtNs);
         var dialect = helloInfo.dialect();
         infoLines.addField("redis_version", dialect.reportedRedisVersion());
-        if (dialect == Dialect.VALKEY) {
+        if (dialect.has(Behavior.REPORTS_VALKEY_VERSION)) {
             infoLines.addField("server_name", dialect.serverName()).addField("valkey_version", dialect.serverVersion());
         } else {
             infoLines.addField("server_name", "redpoll");

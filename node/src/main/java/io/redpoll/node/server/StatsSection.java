@@ -115,6 +115,8 @@ public final class StatsSection implements InfoSection {
                 .addField("sync_partial_err", syncsSinceReset.refusedPartialSyncs())
                 .addField("expired_keys", counters.expiredKeys.sum())
                 .addField("expired_subkeys", counters.expiredHashFields.sum())
+                .addField("expired_keys_active", counters.activelyExpiredKeys.sum())
+                .addField("expired_subkeys_active", counters.activelyExpiredSubkeys.sum())
                 .addField("expired_stale_perc", 0, 2)
                 .addField("expired_time_cap_reached_count", 0)
                 .addField("expire_cycle_cpu_milliseconds", counters.expiryCycleTotalNs.sum() / 1_000_000)
@@ -168,6 +170,23 @@ public final class StatsSection implements InfoSection {
                 .addField("acl_access_denied_auth", aclLog.denialCount(Denial.Reason.AUTH))
                 .addField("acl_access_denied_cmd", aclLog.denialCount(Denial.Reason.COMMAND))
                 .addField("acl_access_denied_key", aclLog.denialCount(Denial.Reason.KEY))
-                .addField("acl_access_denied_channel", aclLog.denialCount(Denial.Reason.CHANNEL));
+                .addField("acl_access_denied_channel", aclLog.denialCount(Denial.Reason.CHANNEL))
+                .addField("acl_access_denied_db", aclLog.denialCount(Denial.Reason.DATABASE));
+        writePipelinesAndSlowCalls(infoLines);
+    }
+
+    /// The commands of one read from a socket count as a pipeline.
+    private void writePipelinesAndSlowCalls(InfoLines to) {
+        long reads = sessions.socketReadCount();
+        long commands = counters.sumOverEventLoops(loop -> loop.processedCommands);
+        var slow = counters.slowCallsOfAllCommands();
+        to.addField("eventloop_cycles_with_clients_processing", reads)
+                .addField("total_client_processing_events", reads)
+                .addField("avg_pipeline_length_sum", commands)
+                .addField("avg_pipeline_length_cnt", reads)
+                .addField("avg_pipeline_length", commands / (double) Math.max(1, reads), 2)
+                .addField("slowlog_commands_count", slow.count())
+                .addField("slowlog_commands_time_ms_max", slow.longestMs(), 2)
+                .addField("slowlog_commands_time_ms_sum", slow.totalMs(), 2);
     }
 }

@@ -6,6 +6,7 @@ import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigRewrite;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.SecurityConfig;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
@@ -37,13 +38,14 @@ public final class UserAccounts implements AutoCloseable {
     /// Creates the default user; [#loadUsers(CommandTable)] adds the others.
     ///
     /// @param directory the directory against which relative file names are resolved
-    public UserAccounts(Config config, Path directory, Clock clock) throws IOException {
+    public UserAccounts(Config config, Dialect dialect, Path directory, Clock clock) throws IOException {
         this.config = config;
         var aclConfig = AclConfig.of(config);
         auditLog = aclConfig.auditLogFile().isEmpty()
                 ? new AuditLog()
                 : new AuditLog(directory.resolve(aclConfig.auditLogFile()), clock);
-        aclLog = new AclLog(() -> AclConfig.of(config).aclLogEntriesMax(), ClientLine::format, clock, auditLog);
+        aclLog = new AclLog(
+                () -> AclConfig.of(config).aclLogEntriesMax(), new ClientLine(dialect)::format, clock, auditLog);
         users = new Users(aclLog, () -> AclConfig.of(config).allowsAllChannelsByDefault());
         users.setDefaultPasswords(SecurityConfig.of(config).passwords());
         users.setClusterSecrets(config.subscribe(ClusterConfig::clusterSecrets, users::setClusterSecrets));

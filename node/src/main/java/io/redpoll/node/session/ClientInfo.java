@@ -14,6 +14,7 @@ public final class ClientInfo {
     private long lastActiveNs;
     private @Nullable String lastCommandName;
     private long commandCount;
+    private long socketReadCount;
     private byte[] name = NO_NAME;
     private byte[] libraryName = NO_NAME;
     private byte[] libraryVersion = NO_NAME;
@@ -45,6 +46,15 @@ public final class ClientInfo {
     /// The full name of the last command; null before the first one.
     public @Nullable String lastCommandName() {
         return lastCommandName;
+    }
+
+    /// How often bytes were read from the client's socket.
+    public long socketReadCount() {
+        return socketReadCount;
+    }
+
+    public void countSocketRead() {
+        socketReadCount++;
     }
 
     /// Number of commands that the client has called.

@@ -102,6 +102,11 @@ public abstract class RecordAccess {
         return config.dialect();
     }
 
+    /// See [KeyspaceConfig#reportedDialect()].
+    public Dialect reportedDialect() {
+        return config.reportedDialect();
+    }
+
     /// Switches to another database, without resetting the count of changes.
     void selectDatabase(int database) {
         table.selectDatabase(databases.getOrCreate(database));

@@ -60,15 +60,22 @@ class DialectTableTest {
         var heading = switch (kind) {
             case BEHAVIOR -> "## Behavior\n\n| Dialect | What it does |\n|---|---|";
             case ERROR -> "## Errors\n\n`{}` stands for any text.\n\n| Dialect | Error | Instead of |\n|---|---|---|";
+            case BRAND ->
+                "## The name of the product\n\n`extended-redis-compatibility yes` turns these off, and HELLO then reports Redis 7.2.\n\n| Dialect | Text | Instead of |\n|---|---|---|";
+            case INFO ->
+                "## INFO\n\nOnly these dialects have what is *shown*.\n\n| Dialect | Section and fields | Change |\n|---|---|---|";
+            case CLIENT -> "## Further fields of CLIENT LIST\n\n| Dialect | Field | Value |\n|---|---|---|";
         };
         return "\n" + heading + "\n"
                 + rowsOf(kind).stream().map(DialectTableTest::line).collect(joining());
     }
 
     private static String line(Row row) {
-        var cells = row.kind() == Kind.BEHAVIOR
-                ? List.of(row.value())
-                : List.of("`" + row.value() + "`", "`" + row.subject() + "`");
+        var cells = switch (row.kind()) {
+            case BEHAVIOR -> List.of(row.value());
+            case ERROR, BRAND -> List.of("`" + row.value() + "`", "`" + row.subject() + "`");
+            default -> List.of("`" + row.subject() + "`", row.value());
+        };
         return "| " + String.join(", ", row.dialects())
                 + cells.stream().map(cell -> " | " + cell.replace("|", "\\|")).collect(joining()) + " |\n";
     }

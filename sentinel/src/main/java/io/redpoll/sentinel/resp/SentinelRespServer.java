@@ -3,6 +3,7 @@ package io.redpoll.sentinel.resp;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.AclConfig;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.KeyspaceDirectives;
 import io.redpoll.node.config.RenamedCommands;
 import io.redpoll.node.metrics.Clock;
@@ -108,7 +109,8 @@ public final class SentinelRespServer implements AutoCloseable {
         this.shutdownAction = shutdownAction;
         var clock = Clock.SYSTEM;
         var directives = config.directives().config();
-        accounts = new UserAccounts(directives, config.directives().directory(), clock);
+        accounts =
+                new UserAccounts(directives, Dialect.COMMON, config.directives().directory(), clock);
         users = accounts.users();
         var limits = new ConfiguredLimits(directives, KeyspaceDirectives.createLiveConfig(directives), users);
         sessions = new Sessions(limits);
@@ -126,7 +128,7 @@ public final class SentinelRespServer implements AutoCloseable {
                         this::listenerInfoLines,
                         config.processConfig().supervisionMode(),
                         directives.configFile()),
-                new ClientsSection(sessions, limits, null, null),
+                new ClientsSection(sessions, limits, null, null, null),
                 new StatsSection(new Counters(), sessions, accounts.aclLog(), pubSubChannels),
                 new CpuSection(),
                 new SentinelSection(controlPlane, scriptQueue, announcedHosts)));
