@@ -10,6 +10,7 @@ import io.redpoll.node.config.Config;
 import io.redpoll.node.config.RenamedCommands;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.SecurityConfig;
+import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.dispatch.MonitorCommands;
 import io.redpoll.node.dispatch.TransactionCommands;
 import io.redpoll.node.family.ClusterScanCommands;
@@ -136,7 +137,8 @@ final class NodeCommands {
 
     private static CommandTable createTableWithRenames(List<Family> families, Config config) throws IOException {
         try {
-            return CommandTable.of(families, RenamedCommands.of(config).newNameByOriginalName());
+            return CommandTable.of(
+                    families, RenamedCommands.of(config).newNameByOriginalName(), ServerConfig.dialect(config));
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -7,6 +7,7 @@ import io.redpoll.proto.resp.Arguments;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -323,6 +324,15 @@ public final class Command implements QueuedCommand {
     /// Its tips for clients, as COMMAND INFO shows them.
     public List<String> clientTips() {
         return declaration.clientTips;
+    }
+
+    Declaration declaration() {
+        return declaration;
+    }
+
+    /// The flags that COMMAND shows for a key with this access.
+    public List<String> keyFlagNames(KeyAccess access) {
+        return Objects.requireNonNullElse(declaration.documentedKeyFlags, access.flagNames());
     }
 
     List<KeySpec> keySpecs() {

@@ -3,28 +3,45 @@ package io.redpoll.node.command;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /// Writes what COMMAND DOCS says of a command: summary, version, complexity and the tree of its arguments.
 public final class CommandDocs {
     private final RespWriter reply;
-    private final int keySpecCount;
+    private final List<KeyAccess> keyAccesses;
     private int nextKeySpecIndex;
 
-    private CommandDocs(RespWriter reply, int keySpecCount) {
+    private CommandDocs(RespWriter reply, List<KeyAccess> keyAccesses) {
         this.reply = reply;
-        this.keySpecCount = keySpecCount;
+        this.keyAccesses = keyAccesses;
     }
 
     /// Writes the name, then the map with the documentation.
     public static void write(Command command, RespWriter reply) {
-        var arguments = command.syntax().arguments();
+        var declaration = command.declaration();
+        var deprecation = declaration.deprecation;
+        var arguments = declaration.documentedSyntax.arguments();
         var subcommands = command.subcommands();
         reply.bulk(command.name);
-        reply.map(4 + (arguments.isEmpty() ? 0 : 1) + (subcommands.isEmpty() ? 0 : 1));
+        int flagFieldCount = deprecation != null ? 3 : command.has(Flag.SYSTEM) ? 1 : 0;
+        reply.map(4 + flagFieldCount + (arguments.isEmpty() ? 0 : 1) + (subcommands.isEmpty() ? 0 : 1));
         writeTextField("summary", command.summary(), reply);
         writeTextField("since", command.sinceVersion(), reply);
-        writeTextField("group", command.group().protocolName(), reply);
+        writeTextField(
+                "group",
+                Objects.requireNonNullElse(declaration.documentedGroup, command.group())
+                        .protocolName(),
+                reply);
         writeTextField("complexity", command.complexity(), reply);
+        if (flagFieldCount > 0) {
+            reply.bulk("doc_flags");
+            reply.set(1);
+            reply.simple(deprecation == null ? "syscmd" : "deprecated");
+        }
+        if (deprecation != null) {
+            writeTextField("deprecated_since", deprecation.since(), reply);
+            writeTextField("replaced_by", deprecation.replacement(), reply);
+        }
         if (!subcommands.isEmpty()) {
             reply.bulk("subcommands");
             reply.map(subcommands.size());
@@ -32,7 +49,7 @@ public final class CommandDocs {
         }
         if (!arguments.isEmpty()) {
             reply.bulk("arguments");
-            new CommandDocs(reply, command.keySpecs().size()).writeArguments(arguments);
+            new CommandDocs(reply, command.keyAccesses()).writeArguments(arguments);
         }
     }
 
@@ -47,16 +64,19 @@ public final class CommandDocs {
     }
 
     private void writeArgument(Argument argument) {
-        boolean hasKeySpec = argument.type() == ArgumentType.KEY && nextKeySpecIndex < keySpecCount;
+        // A channel or a cursor is routed like a key, but is none.
+        var type = argument.type() == ArgumentType.KEY && keyAccesses.contains(KeyAccess.NAMES)
+                ? ArgumentType.STRING
+                : argument.type();
+        boolean hasKeySpec = type == ArgumentType.KEY && nextKeySpecIndex < keyAccesses.size();
         var token = argument.keyword();
         var flags = flagNames(argument);
-        reply.map(2
-                + (hasKeySpec ? 1 : 0)
-                + (token == null ? 0 : 1)
-                + (flags.isEmpty() ? 0 : 1)
-                + (argument.nestedArguments().isEmpty() ? 0 : 1));
+        reply.map(3 + (hasKeySpec ? 1 : 0) + (token == null ? 0 : 1) + (flags.isEmpty() ? 0 : 1));
         writeTextField("name", argument.name(), reply);
-        writeTextField("type", argument.type().protocolName(), reply);
+        writeTextField("type", type.protocolName(), reply);
+        if (argument.nestedArguments().isEmpty()) {
+            writeTextField("display_text", argument.name(), reply);
+        }
         if (hasKeySpec) {
             reply.bulk("key_spec_index");
             reply.integer(nextKeySpecIndex++);

@@ -6,6 +6,8 @@ import io.redpoll.node.command.KeySpec.HalfAfter;
 import io.redpoll.node.command.KeySpec.Range;
 import io.redpoll.node.command.KeySpec.Rest;
 import io.redpoll.node.command.KeySpec.Unknown;
+import io.redpoll.node.config.Behavior;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,11 +19,15 @@ public final class CommandInfo {
 
     private CommandInfo() {}
 
-    public static void write(Command command, RespWriter reply) {
+    public static void write(Command command, Dialect dialect, RespWriter reply) {
         reply.array(REPLY_FIELD_COUNT);
         reply.bulk(command.name);
         reply.integer(command.arity);
-        writeStringSet(flagNames(command), reply);
+        var flags = flagNames(command);
+        if (dialect.has(Behavior.COMMAND_INFO_SAYS_SKIP_COMMANDLOG)) {
+            flags.replaceAll(flag -> flag.replace("skip_slowlog", "skip_commandlog"));
+        }
+        writeStringSet(flags, reply);
         reply.integer(command.firstKeyIndex);
         reply.integer(command.lastKeyIndex);
         reply.integer(command.keyStep);
@@ -31,7 +37,7 @@ public final class CommandInfo {
         var specs = command.keySpecs();
         reply.set(specs.size());
         for (int i = 0; i < specs.size(); i++) {
-            writeKeySpec(specs.get(i), command.keyAccesses().get(i), reply);
+            writeKeySpec(specs.get(i), keySpecFlags(command, i), reply);
         }
         var subcommands = command.subcommands();
         if (subcommands.isEmpty()) {
@@ -39,7 +45,7 @@ public final class CommandInfo {
             return;
         }
         reply.array(subcommands.size());
-        subcommands.forEach(subcommand -> write(subcommand, reply));
+        subcommands.forEach(subcommand -> write(subcommand, dialect, reply));
     }
 
     /// The flags by Redis's names, including those for reading, writing and movable keys.
@@ -72,10 +78,23 @@ public final class CommandInfo {
         words.forEach(reply::simple);
     }
 
-    private static void writeKeySpec(KeySpec spec, KeyAccess access, RespWriter reply) {
+    private static List<String> keySpecFlags(Command command, int specIndex) {
+        var flags = new ArrayList<>(command.keyFlagNames(command.keyAccesses().get(specIndex)));
+        if (command.keySpecs().get(specIndex) instanceof Rest) {
+            flags.add("incomplete");
+        }
+        // If the specifications find all keys, the command has its own method only to find the access.
+        if (command.declaration().customKeyFinder != null
+                && command.keySpecs().stream().allMatch(KeySpec::locatesKeysByItself)) {
+            flags.add("variable_flags");
+        }
+        return flags;
+    }
+
+    private static void writeKeySpec(KeySpec spec, List<String> flags, RespWriter reply) {
         reply.map(3);
         reply.bulk("flags");
-        writeStringSet(access.flagNames(), reply);
+        writeStringSet(flags, reply);
         switch (spec) {
             case Range range -> {
                 writeBeginSearchSpec("index", "index", range.firstKeyIndex(), reply);

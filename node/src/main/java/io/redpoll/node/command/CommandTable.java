@@ -1,6 +1,7 @@
 package io.redpoll.node.command;
 
 import com.google.common.base.Ascii;
+import io.redpoll.node.config.Dialect;
 import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -69,7 +70,7 @@ public final class CommandTable {
     ///
     /// @throws IllegalArgumentException if a name is declared twice or a subcommand has no container
     public static CommandTable of(Family... families) {
-        return of(List.of(families), Map.of());
+        return of(List.of(families), Map.of(), Dialect.COMMON);
     }
 
     /// Collects the [Command] fields of the families, and renames commands for clients (`rename-command`). The
@@ -77,10 +78,12 @@ public final class CommandTable {
     ///
     /// @param newNameByOldName the new name for each declared name; an empty new name disables the command
     /// @throws IllegalArgumentException if a declaration is invalid, an old name unknown, or a new name taken
-    public static CommandTable of(List<Family> families, Map<String, String> newNameByOldName) {
+    public static CommandTable of(List<Family> families, Map<String, String> newNameByOldName, Dialect dialect) {
+        var adjustments = new DialectAdjustments(dialect);
         var commands = new ArrayList<Command>();
         for (var family : families) {
-            for (var command : commandsDeclaredBy(family)) {
+            for (var declared : commandsDeclaredBy(family)) {
+                var command = adjustments.applyTo(declared);
                 command.assignIdAndGroup(-1, family.group());
                 commands.add(command);
             }

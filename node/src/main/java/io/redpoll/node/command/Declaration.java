@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A command being declared: begun by [Command#reads], [Command#writes] or [Command#runs], ended by [#by].
 public final class Declaration {
+    /// The version that has deprecated a command, and what to use instead.
+    record Deprecation(String since, String replacement) {}
+
     final Syntax syntax;
     final boolean isRead;
     final boolean isWrite;
@@ -31,12 +34,27 @@ public final class Declaration {
 
     Predicate<Call> replicationCondition = call -> true;
 
+    /// The syntax that COMMAND DOCS shows.
+    Syntax documentedSyntax;
+
+    /// The group that COMMAND DOCS shows; null for that of the family.
+    @Nullable
+    Group documentedGroup;
+
+    /// The flags that COMMAND shows for every key; null for those of its access.
+    @Nullable
+    List<String> documentedKeyFlags;
+
+    @Nullable
+    Deprecation deprecation;
+
     private int explicitArity;
     private List<KeyAccess> keyAccesses = List.of();
     private @Nullable KeyLayout keyLayout;
 
     Declaration(Syntax syntax, boolean isRead, boolean isWrite, Flag... flags) {
         this.syntax = syntax;
+        this.documentedSyntax = syntax;
         this.isRead = isRead;
         this.isWrite = isWrite;
         this.flags = EnumSet.noneOf(Flag.class);
@@ -60,6 +78,12 @@ public final class Declaration {
     /// their replies, and whether a reply can differ for the same data. The values are those of Redis 8.6.
     public Declaration tips(String... tips) {
         this.clientTips = List.of(tips);
+        return this;
+    }
+
+    /// The group in COMMAND DOCS, if it is not that of the family.
+    public Declaration documentedIn(Group group) {
+        this.documentedGroup = group;
         return this;
     }
 

@@ -72,7 +72,7 @@ public interface DispatchControl {
         throw CommandException.error("Only clients can read a slot");
     }
 
-    /// The time of the transaction or script in progress, in microseconds since 1970. Its first call reads the clock.
+    /// The time of the running transaction or script, in microseconds since 1970. Its first call reads the clock.
     default long frozenTimeUs(Clock clock) {
         return clock.nowUs();
     }

@@ -34,18 +34,20 @@ public enum Flag {
     /// May write to the journal although it is not a write, as PUBLISH does for replicas in Redis: a pause of writes
     /// holds it back. COMMAND INFO does not show this flag, as in Redis.
     MAY_REPLICATE(""),
-    /// Works while a script is busy. Not for commands on keys: the script has locked them.
-    ALLOW_BUSY("allow_busy"),
+    /// The command may be called without keys.
+    NO_MANDATORY_KEYS("no_mandatory_keys"),
     /// Redis refuses the command while a replica loads new data and still serves its old data. Here the flag is only
     /// shown in COMMAND INFO.
     NO_ASYNC_LOADING("no_async_loading"),
     /// Refused between MULTI and EXEC. Not for data commands: a transaction may hold any of them.
     NO_MULTI("no_multi"),
+    /// Works while a script is busy. Not for commands on keys: the script has locked them.
+    ALLOW_BUSY("allow_busy"),
     /// Waits for the sentinels, so it must not run while keys are locked: not in a script, and in a transaction only
     /// with cluster commands that use no keys. COMMAND INFO does not show this flag.
     CHANGES_CLUSTER(""),
-    /// The command may be called without keys.
-    NO_MANDATORY_KEYS("no_mandatory_keys");
+    /// Meant for servers and their developers, not for users. Only COMMAND DOCS shows this flag.
+    SYSTEM("");
 
     private final String protocolName;
 

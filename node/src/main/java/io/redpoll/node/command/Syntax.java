@@ -126,7 +126,7 @@ public final class Syntax {
             if (token.equals("[")) {
                 readOptional(parsedArguments);
             } else if (token.equals("<")) {
-                parsedArguments.add(oneOf(readAlternatives(">")));
+                parsedArguments.add(readGroup());
             } else if (token.equals("|")) {
                 throw syntaxError("a bar stands alone");
             } else if (isKeyword(token)) {
@@ -139,6 +139,12 @@ public final class Syntax {
             }
         }
         return parsedArguments;
+    }
+
+    /// Reads the rest of `< … >`.
+    private Argument readGroup() {
+        var group = oneOf(readAlternatives(">"));
+        return tokens.get(nextTokenIndex - 2).equals("...") ? group.asMultiple(group.keyword() != null) : group;
     }
 
     /// Reads the rest of `[ … ]` and adds it as an optional argument. If it repeats the preceding arguments, marks
@@ -165,6 +171,18 @@ public final class Syntax {
                 && last.withKeyword(null).equals(repeatedArguments.getFirst())) {
             parsedArguments.set(parsedArguments.size() - 1, last.asMultiple(false));
             return true;
+        }
+        if (last.type() == ArgumentType.BLOCK && last.hasFixedWordCount()) {
+            if (last.equals(blockOf(repeatedArguments))) {
+                parsedArguments.set(parsedArguments.size() - 1, last.asMultiple(last.keyword() != null));
+                return true;
+            }
+            var nestedArguments = new ArrayList<>(last.nestedArguments());
+            if (tryMergeRepetition(nestedArguments, repeatedArguments)) {
+                parsedArguments.set(
+                        parsedArguments.size() - 1, blockOf(nestedArguments).withKeyword(last.keyword()));
+                return true;
+            }
         }
         int firstRepeatedIndex = parsedArguments.size() - repeatedArguments.size();
         if (firstRepeatedIndex < 0
@@ -219,6 +237,9 @@ public final class Syntax {
 
     /// Reads the arguments that belong to a keyword.
     private Argument readKeywordArguments(String keyword) {
+        if (tryConsume("<")) {
+            return readGroup().withKeyword(keyword);
+        }
         var keywordArguments = new ArrayList<Argument>();
         while (nextTokenIndex < tokens.size() && isArgumentName(tokens.get(nextTokenIndex))) {
             keywordArguments.add(parseArgument(tokens.get(nextTokenIndex++)));

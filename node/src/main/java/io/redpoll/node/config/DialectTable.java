@@ -31,6 +31,11 @@ public final class DialectTable {
 
         /// The subject is a field of CLIENT LIST that only these dialects have, and the value describes it.
         CLIENT,
+
+        /// The subject is a property, `of`, and the names of commands. The properties `flags` (`+stale -fast`) and
+        /// `arity` change how the commands run. `tips`, `key flags`, `since`, `arguments` (a syntax) and
+        /// `deprecation` (a version and the replacement) change only what COMMAND says. `none` is empty.
+        COMMAND,
     }
 
     /// One difference.

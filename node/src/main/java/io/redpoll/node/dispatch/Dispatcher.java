@@ -450,7 +450,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (trackingMode != null
                 && trackingMode.hasCachingFlag()
                 && !session.isInMulti()
-                && !command.name.startsWith("client|")) {
+                && (!command.name.startsWith("client|") || command.name.equals("client|setinfo"))) {
             trackingMode.setCachingFlag(false);
         }
     }
@@ -638,7 +638,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         } else if (batchStartedAtNs - evictionFailedAtNs < EVICTION_RETRY_NS && command.isRead && !isMemoryShort) {
             return;
         }
-        evictIfNeeded((command.isWrite && command.has(Flag.GROWS)) || (isMemoryShort && needsMemory(command)), session);
+        evictIfNeeded(command.has(Flag.GROWS) || (isMemoryShort && needsMemory(command)), session);
         if (isMemoryShort && command.isWrite) {
             deferWhileMemoryIsReserved(session);
         }

@@ -56,10 +56,10 @@ public final class CompareCommands implements Family {
         }
     }
 
-    final Command delifeq = writes("delifeq key value")
+    final Command delifeq = writes("delifeq key value", FAST)
             .does("Deletes a key if it has a certain value.")
             .since("9.0.0", "O(1)")
-            .keyAccess(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.REMOVES)
             .by(this::delifeq);
 
     /// Replies with 1, or 0 if there is no key or its value differs. Journalled as DEL. From Valkey.
@@ -71,7 +71,11 @@ public final class CompareCommands implements Family {
                     "delex key [IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|IFDNE ifdne-digest]", FAST)
             .does("Deletes a key if its value or digest meets a condition.")
             .since("8.4.0", "O(1) for IFEQ and IFNE, else O(N) where N is the length of the string")
-            .keyAccess(KeyAccess.TAKES)
+            .keyAccess(KeyAccess.DELETES)
+            .keysFoundBy((call, into) -> {
+                into.add(1, call.count() == 2 ? KeyAccess.REMOVES : KeyAccess.DELETES);
+                return true;
+            })
             .by(this::delex);
 
     /// Replies with 1, or 0 if there is no key or the condition does not hold. Journalled as DEL. As Redis: a missing

@@ -11,6 +11,7 @@ import static io.redpoll.node.command.Flag.MAY_REPLICATE;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyAccess;
@@ -105,7 +106,7 @@ public final class HyperLogLogCommands implements Family {
         call.reply().ok();
     }
 
-    final Command pfdebug = writes("pfdebug subcommand key", GROWS, ADMIN)
+    final Command pfdebug = writes("pfdebug subcommand key", GROWS, ADMIN, Flag.SYSTEM)
             .does("Shows how a HyperLogLog is encoded: GETREG, DECODE, ENCODING, TODENSE.")
             .since("2.8.9", "N/A")
             .keyAccess(KeyAccess.KEEPS)
@@ -141,7 +142,7 @@ public final class HyperLogLogCommands implements Family {
         }
     }
 
-    final Command pfselftest = runs("pfselftest", ADMIN)
+    final Command pfselftest = runs("pfselftest", ADMIN, Flag.SYSTEM)
             .does("Runs a self-test of the HyperLogLog code.")
             .since("2.8.9", "N/A")
             .by(this::pfselftest);

@@ -12,6 +12,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Type;
@@ -224,6 +225,7 @@ public final class KeyCommands implements Family {
             .does("Swaps two databases.")
             .since("4.0.0", "O(N) where N is the number of slots")
             .extraCategories(Category.DANGEROUS)
+            .documentedIn(Group.SERVER)
             .by(this::swapdb);
 
     /// Replies with OK.

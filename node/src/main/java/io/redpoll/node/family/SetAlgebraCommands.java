@@ -52,7 +52,7 @@ public final class SetAlgebraCommands implements Family {
     final Command sinterstore = writes("sinterstore destination:key key [key ...]", GROWS)
             .does("Stores the intersection of several sets.")
             .since("1.0.0", "O(N*M) where N is the size of the smallest set and M the number of sets")
-            .keyAccess(KeyAccess.UPDATES, KeyAccess.READS)
+            .keyAccess(KeyAccess.REPLACES, KeyAccess.READS)
             .by(this::sinterstore);
 
     /// Replies with how many members were stored.

@@ -96,6 +96,7 @@ public final class SortCommands implements Family {
             .keysFoundBy(SortCommands::findSortKeys)
             .extraCategories(SET, SORTEDSET, DANGEROUS)
             .usesUndeclaredKeys()
+            .documentedIn(Group.GENERIC)
             .by(this::sort);
 
     /// Replies with an array; with STORE, the number of elements stored, journalled as DEL and RPUSH.
@@ -116,6 +117,7 @@ public final class SortCommands implements Family {
             .keysFoundBy(SortCommands::findSortRoKey)
             .extraCategories(SET, SORTEDSET, DANGEROUS)
             .usesUndeclaredKeys()
+            .documentedIn(Group.GENERIC)
             .by(this::sortRo);
 
     /// Replies with an array.

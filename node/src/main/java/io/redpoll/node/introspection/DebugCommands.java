@@ -13,6 +13,7 @@ import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.config.ProtectedCommandAccess;
 import io.redpoll.node.dispatch.Expirer;
@@ -68,7 +69,8 @@ public final class DebugCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command debug = runs("debug subcommand [argument [argument ...]]", ADMIN, NOSCRIPT, LOADING, STALE)
+    final Command debug = runs(
+                    "debug subcommand [argument [argument ...]]", ADMIN, NOSCRIPT, LOADING, STALE, Flag.SYSTEM)
             .does("Commands for tests, listed by DEBUG HELP.")
             .since("1.0.0", "Depends on the subcommand.")
             .arity(-2)

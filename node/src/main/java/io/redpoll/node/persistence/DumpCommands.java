@@ -11,6 +11,8 @@ import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Flag;
+import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.config.RdbVersion;
@@ -260,11 +262,12 @@ public final class DumpCommands implements Family {
         journalRecord.bulk(JournalKeywords.ABSTTL);
     }
 
-    final Command restoreAsking = writes("restore-asking" + RESTORE_SYNTAX, GROWS, ASKING)
+    final Command restoreAsking = writes("restore-asking" + RESTORE_SYNTAX, GROWS, ASKING, Flag.SYSTEM)
             .does("Like RESTORE, for a slot that is being imported.")
             .since("3.0.0", "O(N) where N is the size of the value")
             .keyAccess(KeyAccess.REPLACES)
             .extraCategories(Category.DANGEROUS)
+            .documentedIn(Group.SERVER)
             .by(this::restoreAsking);
 
     /// Does nothing if the connection was closed while the command waited for a worker thread. After a failed MIGRATE,

@@ -294,11 +294,12 @@ public final class ReplicationCommands implements Family {
         reply.integer(offset);
     }
 
-    final Command wait = runs("wait numreplicas timeout", BLOCKING)
+    final Command wait = runs("wait numreplicas:integer timeout:integer", BLOCKING)
             .does("Waits until a number of replicas have the writes of this client.")
             .since("3.0.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:agg_min")
             .extraCategories(Category.CONNECTION)
+            .documentedIn(Group.GENERIC)
             .by(this::waitReplicas);
 
     /// Replies with the number of replicas that have the client's last write, after `timeout` milliseconds at the
@@ -318,11 +319,12 @@ public final class ReplicationCommands implements Family {
         }
     }
 
-    final Command waitaof = runs("waitaof numlocal numreplicas timeout", BLOCKING)
+    final Command waitaof = runs("waitaof numlocal:integer numreplicas:integer timeout:integer", BLOCKING)
             .does("Waits until the writes of this client are on disk, here and on a number of replicas.")
             .since("7.2.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:agg_min")
             .extraCategories(Category.CONNECTION)
+            .documentedIn(Group.GENERIC)
             .by(this::waitaof);
 
     /// Replies with two numbers: 1 if this node has the client's last write on disk, otherwise 0; and the number of

@@ -70,8 +70,8 @@ final class RedisLibrary {
         table.put(run, "REDIS_VERSION_NUM", (double) versionNumber(dialect.reportedRedisVersion()));
         if (dialect.has(Behavior.REPORTS_VALKEY_VERSION)) {
             table.put(run, "SERVER_NAME", LuaString.of(dialect.serverName()));
-            table.put(run, "VALKEY_VERSION", LuaString.of(dialect.reportedRedisVersion()));
-            table.put(run, "VALKEY_VERSION_NUM", (double) versionNumber(dialect.reportedRedisVersion()));
+            table.put(run, "VALKEY_VERSION", LuaString.of(dialect.serverVersion()));
+            table.put(run, "VALKEY_VERSION_NUM", (double) versionNumber(dialect.serverVersion()));
         }
         return table;
     }

@@ -5,7 +5,6 @@ import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
 import static io.redpoll.node.error.CommandException.INVALID_COMMAND;
-import static io.redpoll.node.error.CommandException.INVALID_COMMAND_ARGUMENTS;
 import static io.redpoll.node.error.CommandException.INVALID_COMMAND_ARITY;
 import static io.redpoll.node.error.CommandException.NO_KEY_ARGUMENTS;
 import static io.redpoll.node.error.CommandException.SYNTAX;
@@ -19,8 +18,8 @@ import io.redpoll.node.command.CommandInfo;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.NamePattern;
+import io.redpoll.node.command.ReportedKeys;
 import io.redpoll.proto.resp.Arguments;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +60,7 @@ public final class CommandCommands implements Family {
         var commands = commandTable.get().topLevelCommands();
         call.expectWork((long) WORK_PER_DESCRIBED_COMMAND * commands.size());
         call.reply().array(commands.size());
-        commands.forEach(each -> CommandInfo.write(each, call.reply()));
+        commands.forEach(each -> CommandInfo.write(each, call.dialect(), call.reply()));
     }
 
     final Command commandInfo = runs("command|info [command-name ...]", LOADING, STALE)
@@ -84,7 +83,7 @@ public final class CommandCommands implements Family {
             if (namedCommand == null) {
                 call.reply().nil();
             } else {
-                CommandInfo.write(namedCommand, call.reply());
+                CommandInfo.write(namedCommand, call.dialect(), call.reply());
             }
         }
     }
@@ -176,7 +175,8 @@ public final class CommandCommands implements Family {
     /// Replies with an array of keys.
     void commandGetkeys(Call call) {
         var inspectedArguments = redactAndGetInspectedCall(call);
-        var keyPositions = findKeyPositions(inspectedArguments);
+        var keyPositions =
+                ReportedKeys.find(findCommandWithKeys(inspectedArguments), inspectedArguments, call.dialect());
         call.reply().array(keyPositions.count());
         for (int i = 0; i < keyPositions.count(); i++) {
             call.reply().bulk(inspectedArguments.at(keyPositions.positionOf(i)));
@@ -198,11 +198,12 @@ public final class CommandCommands implements Family {
     /// Replies with an array with a pair for each key: the key and its access flags.
     void commandGetkeysandflags(Call call) {
         var inspectedArguments = redactAndGetInspectedCall(call);
-        var keyPositions = findKeyPositions(inspectedArguments);
+        var namedCommand = findCommandWithKeys(inspectedArguments);
+        var keyPositions = ReportedKeys.find(namedCommand, inspectedArguments, call.dialect());
         var reply = call.reply();
         reply.array(keyPositions.count());
         for (int i = 0; i < keyPositions.count(); i++) {
-            var accessFlagNames = keyPositions.accessOf(i).flagNames();
+            var accessFlagNames = namedCommand.keyFlagNames(keyPositions.accessOf(i));
             reply.array(2);
             reply.bulk(inspectedArguments.at(keyPositions.positionOf(i)));
             reply.set(accessFlagNames.size());
@@ -210,7 +211,7 @@ public final class CommandCommands implements Family {
         }
     }
 
-    private KeyPositions findKeyPositions(Arguments inspectedArguments) {
+    private Command findCommandWithKeys(Arguments inspectedArguments) {
         var namedCommand = commandTable.get().find(inspectedArguments.at(0));
         if (namedCommand != null && namedCommand.hasSubcommands() && inspectedArguments.count() > 1) {
             namedCommand = namedCommand.subcommand(inspectedArguments.at(1));
@@ -218,17 +219,13 @@ public final class CommandCommands implements Family {
         if (namedCommand == null) {
             throw INVALID_COMMAND;
         }
-        if (!namedCommand.hasKeys()) {
+        if (!namedCommand.usesKeys()) {
             throw NO_KEY_ARGUMENTS;
         }
         if (!namedCommand.acceptsArgumentCount(inspectedArguments.count())) {
             throw INVALID_COMMAND_ARITY;
         }
-        var keyPositions = new KeyPositions();
-        if (!namedCommand.findKeys(inspectedArguments, keyPositions)) {
-            throw INVALID_COMMAND_ARGUMENTS;
-        }
-        return keyPositions;
+        return namedCommand;
     }
 
     final Command commandHelp = runs("command|help", LOADING, STALE)

@@ -87,6 +87,10 @@ class DeclarationsTest {
                     .replace("blocking noscript", "blocking")
                     .replace("blocking fast noscript", "blocking fast");
         }
+        if (line.startsWith("sinterstore ")) {
+            // Later versions say that it overwrites its destination.
+            return line.replace("RW update", "OW update");
+        }
         if (line.startsWith("wait ")) {
             // Since Redis 7.2, scripts may call it.
             return line.replace("noscript | @connection", "blocking | @blocking @connection");

@@ -65,6 +65,8 @@ class DialectTableTest {
             case INFO ->
                 "## INFO\n\nOnly these dialects have what is *shown*.\n\n| Dialect | Section and fields | Change |\n|---|---|---|";
             case CLIENT -> "## Further fields of CLIENT LIST\n\n| Dialect | Field | Value |\n|---|---|---|";
+            case COMMAND ->
+                "## Commands\n\nFlags and arity change how a command runs, the rest only what COMMAND says.\n\n| Dialect | Property | Value |\n|---|---|---|";
         };
         return "\n" + heading + "\n"
                 + rowsOf(kind).stream().map(DialectTableTest::line).collect(joining());
@@ -74,6 +76,7 @@ class DialectTableTest {
         var cells = switch (row.kind()) {
             case BEHAVIOR -> List.of(row.value());
             case ERROR, BRAND -> List.of("`" + row.value() + "`", "`" + row.subject() + "`");
+            case COMMAND -> List.of(row.subject(), "`" + row.value() + "`");
             default -> List.of("`" + row.subject() + "`", row.value());
         };
         return "| " + String.join(", ", row.dialects())

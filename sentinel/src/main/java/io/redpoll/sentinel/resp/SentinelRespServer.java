@@ -181,7 +181,8 @@ public final class SentinelRespServer implements AutoCloseable {
         var directives = config.directives().config();
         CommandTable commands;
         try {
-            commands = CommandTable.of(families, RenamedCommands.of(directives).newNameByOriginalName());
+            commands =
+                    CommandTable.of(families, RenamedCommands.of(directives).newNameByOriginalName(), Dialect.COMMON);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -15,6 +15,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.replication.stream.LocalData;
@@ -105,7 +106,7 @@ public final class SyncCommands implements Family {
         }
     }
 
-    final Command replconf = runs("replconf", ADMIN, LOADING, NOSCRIPT, STALE, ALLOW_BUSY)
+    final Command replconf = runs("replconf", ADMIN, LOADING, NOSCRIPT, STALE, ALLOW_BUSY, Flag.SYSTEM)
             .does("Used by replicas to announce their properties and to acknowledge writes.")
             .since("3.0.0", "O(1)")
             .arity(-1)
