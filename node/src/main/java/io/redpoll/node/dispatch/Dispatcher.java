@@ -563,8 +563,10 @@ public final class Dispatcher implements Runner, ClientLoop {
         var handler = command.prepareBeforeLocking(call);
         if (!command.hasKeys()) {
             heldSlots.release();
-            if (command.isWrite) {
+            if (command.isWrite || command.has(Flag.GROWS)) {
                 evictIfNeeded(call);
+            }
+            if (command.isWrite) {
                 router.lockAll(call);
             }
             runWithLocksHeld(call, handler, Frame.NO_SLOT, requests, requestIndex);

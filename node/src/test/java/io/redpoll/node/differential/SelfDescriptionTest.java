@@ -51,6 +51,7 @@ class SelfDescriptionTest {
                 var ours = new RespClient(node.port())) {
             for (var client : List.of(theirs, ours)) {
                 client.ask("HELLO 3");
+                client.ask("CONFIG RESETSTAT");
                 client.ask("CONFIG SET slowlog-log-slower-than 0");
                 client.ask("SET a b");
                 client.ask("HSETEX h EX 1000 FIELDS 1 a b");

@@ -86,9 +86,10 @@ class CommandCommandsTest {
         assertEquals(
                 "%1 $6 zunion %5 $7 summary $7 Unites. $5 since $5 6.2.0 $5 group $6 string $10 complexity $4 O(N)"
                         + " $9 arguments *3"
-                        + " %2 $4 name $7 numkeys $4 type $7 integer"
-                        + " %4 $4 name $3 key $4 type $3 key $14 key_spec_index :0 $5 flags ~1 +multiple"
-                        + " %4 $4 name $6 weight $4 type $7 integer $5 token $7 WEIGHTS"
+                        + " %3 $4 name $7 numkeys $4 type $7 integer $12 display_text $7 numkeys"
+                        + " %5 $4 name $3 key $4 type $3 key $12 display_text $3 key"
+                        + " $14 key_spec_index :0 $5 flags ~1 +multiple"
+                        + " %5 $4 name $6 weight $4 type $7 integer $12 display_text $6 weight $5 token $7 WEIGHTS"
                         + " $5 flags ~2 +optional +multiple",
                 asked.protocol(3).reply("COMMAND DOCS zunion nothing"));
         assertEquals("*0", asked.protocol(2).reply("COMMAND DOCS nothing"));
