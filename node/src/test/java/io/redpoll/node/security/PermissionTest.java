@@ -128,7 +128,9 @@ class PermissionTest {
             admin.ask("ACL LOG RESET");
             var call = call(command);
             var reply = run(call, form);
-            var expected = (form.isScript() ? IN_SCRIPT : "-NOPERM ") + "User limited has no permissions to run the '"
+            var prefix =
+                    command.name.equals("exec") ? "-EXECABORT Transaction discarded because of: NOPERM " : "-NOPERM ";
+            var expected = (form.isScript() ? IN_SCRIPT : prefix) + "User limited has no permissions to run the '"
                     + command.name + "' command";
             assertTrue(reply.contains(expected), () -> text(call) + ": " + reply);
             assertTrue(admin.ask("ACL LOG").contains("$object, $" + command.name), () -> text(call));

@@ -63,7 +63,7 @@ class ServerDialectsTest {
 
     @Test
     void slowLogNamesTheCallerOfAScript() throws IOException {
-        try (var node = TestServers.start("--slowlog-log-slower-than", "0");
+        try (var node = TestServers.start("--dialect", "valkey", "--slowlog-log-slower-than", "0");
                 var client = new RespClient(node.port())) {
             client.ask("CLIENT SETNAME caller");
             client.ask("EVAL \"return redis.call('ping')\" 0");
