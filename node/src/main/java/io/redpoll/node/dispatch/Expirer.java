@@ -207,7 +207,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
         journaller.recordRemoval(database, key, fields);
         notifier.beforeFieldExpiry(database, key, fields, all);
-        counters.activelyExpiredSubkeys.add(fields.count());
+        counters.activelyExpiredHashFields.add(fields.count());
     }
 
     @Override

@@ -19,8 +19,8 @@ public final class Counters {
     public final LongAdder expiredHashFields = new LongAdder();
     /// The part of [#expiredKeys] that was removed in the background.
     public final LongAdder activelyExpiredKeys = new LongAdder();
-    /// The part of [#expiredSubkeys] that was removed in the background.
-    public final LongAdder activelyExpiredSubkeys = new LongAdder();
+    /// The part of [#expiredHashFields] that was removed in the background.
+    public final LongAdder activelyExpiredHashFields = new LongAdder();
 
     /// Nanoseconds spent on finding and removing expired keys and fields.
     public final LongAdder expiryCycleTotalNs = new LongAdder();
@@ -195,7 +195,7 @@ public final class Counters {
         expiredKeys.reset();
         expiredHashFields.reset();
         activelyExpiredKeys.reset();
-        activelyExpiredSubkeys.reset();
+        activelyExpiredHashFields.reset();
         slowCallsByCommandId.clear();
         expiryCycleTotalNs.reset();
         evictedKeys.reset();

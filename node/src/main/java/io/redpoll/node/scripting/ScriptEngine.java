@@ -70,7 +70,7 @@ final class ScriptEngine {
 
     /// The reply for an error that nothing caught: what went wrong, in which script, and where. In Latin-1.
     ///
-    /// @param scriptName the SHA1 of the script, or the name of the function; null to leave it out
+    /// @param name the SHA1 of the script, or the name of the function; null to leave it out
     static String formatUncaughtError(LuaError error, @Nullable String name) {
         var text = new StringBuilder(errorMessage(error)).append(" script: ").append(name == null ? "" : name);
         if (error.chunkName() != null) {

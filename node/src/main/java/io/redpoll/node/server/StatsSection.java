@@ -116,7 +116,7 @@ public final class StatsSection implements InfoSection {
                 .addField("expired_keys", counters.expiredKeys.sum())
                 .addField("expired_subkeys", counters.expiredHashFields.sum())
                 .addField("expired_keys_active", counters.activelyExpiredKeys.sum())
-                .addField("expired_subkeys_active", counters.activelyExpiredSubkeys.sum())
+                .addField("expired_subkeys_active", counters.activelyExpiredHashFields.sum())
                 .addField("expired_stale_perc", 0, 2)
                 .addField("expired_time_cap_reached_count", 0)
                 .addField("expire_cycle_cpu_milliseconds", counters.expiryCycleTotalNs.sum() / 1_000_000)
