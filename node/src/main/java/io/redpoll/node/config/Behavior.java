@@ -26,6 +26,10 @@ public enum Behavior {
 
     // Streams
     XINFO_SHOWS_UNUSED_FEATURES,
+    LAG_LEAVES_OUT_TRIMMED_ENTRIES,
+    LAG_CAN_BE_NEGATIVE,
+    XGROUP_ACCEPTS_ANY_ENTRIES_READ,
+    XREAD_PLUS_MEANS_LAST_GENERATED_ID,
 
     // Transactions, scripts and functions
     REPORTS_VALKEY_VERSION,

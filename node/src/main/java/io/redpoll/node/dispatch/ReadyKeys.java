@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.changes.KeyspaceObserver;
+import io.redpoll.node.config.EventClass;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
@@ -24,7 +25,17 @@ final class ReadyKeys implements KeyspaceObserver {
 
     @Override
     public void onWrite(int database, Slice key, Event event) {
-        addIfAwaited(database, key);
+        if (canServeBlockedClient(event)) {
+            addIfAwaited(database, key);
+        }
+    }
+
+    /// As in Redis, the readers of a stream stay blocked when a group is moved back or their consumer is deleted.
+    private static boolean canServeBlockedClient(Event event) {
+        return event.eventClass != EventClass.STREAM
+                || event == Event.XADD
+                || event == Event.XGROUP_DESTROY
+                || event == Event.ENTRIES_RELEASED;
     }
 
     @Override

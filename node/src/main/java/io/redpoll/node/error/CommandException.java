@@ -168,6 +168,8 @@ public final class CommandException extends RuntimeException {
     public static final CommandException MISSING_GROUP_OPTION = error("Missing GROUP option for XREADGROUP");
     public static final CommandException DOLLAR_ID_IN_XREADGROUP = error(
             "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.");
+    public static final CommandException PLUS_ID_IN_XREADGROUP = error(
+            "The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.");
     public static final CommandException NEW_ID_WITHOUT_XREADGROUP =
             error("The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.");
     public static final CommandException XGROUP_WITHOUT_KEY = error(

@@ -18,12 +18,13 @@ import io.redpoll.node.store.Streams;
 import io.redpoll.node.store.stream.StreamEntries;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.node.store.stream.StreamTrim.References;
-import io.redpoll.platform.bytes.Slice;
-import java.util.Objects;
 
 /// Streams: entries of fields with values, in the order of their ids. Commands for consumer groups are in
 /// [StreamGroupCommands] and [StreamPendingCommands], those that read in [StreamReadCommands].
 public final class StreamCommands implements Family {
+    /// About the size of XGROUP SETID in the journal, without names.
+    private static final int SETID_RECORD_BYTES = 150;
+
     @Override
     public Group group() {
         return Group.STREAM;
@@ -55,18 +56,15 @@ public final class StreamCommands implements Family {
             call.reply().nil(); // the master has detected a duplicate: it names the ids of new entries
             return;
         }
-        boolean isAutoSequence = !isAutoId && hasAutoSequence(idArgument);
+        boolean isAutoSequence = !isAutoId && StreamIds.hasAutoSequence(idArgument);
         var id = StreamId.MIN;
         if (isAutoSequence) {
             id = new StreamId(StreamIds.parseUnsignedLong(idArgument, 0, idArgument.length() - 2), 0);
         } else if (!isAutoId) {
             id = StreamIds.parse(idArgument, 0);
         }
-        if (!isAutoId) {
-            refuseIdmpWithExplicitId(call, options);
-            if (!isAutoSequence && id.equals(StreamId.MIN)) {
-                throw CommandException.STREAM_ID_ZERO;
-            }
+        if (!isAutoId && !isAutoSequence && id.equals(StreamId.MIN)) {
+            throw CommandException.STREAM_ID_ZERO;
         }
         var stream = call.streams();
         if (!stream.openForWrite(call.at(1)) && options.hasNoMkStream()) {
@@ -97,30 +95,13 @@ public final class StreamCommands implements Family {
         if (trimmedCount > 0) {
             stream.reportEvent(Event.XTRIM);
         }
-        if (isAutoId || isAutoSequence || options.isApproximate() || options.hasProducer()) {
+        if (isAutoId || isAutoSequence || options.dependsOnChunks() || options.hasProducer()) {
             journalXadd(call, options, id);
         }
         if (idempotentId != null) {
             StreamProducerCommands.recordIdempotentId(call, options.producer(call), idempotentId, id);
         }
         call.reply().bulk(stream.idText(id));
-    }
-
-    /// Refuses IDMP with an explicit id, because such an entry cannot be added twice anyway. Commands from other
-    /// servers are exempt, because servers always send explicit ids.
-    private static void refuseIdmpWithExplicitId(Call call, StreamTrimOptions options) {
-        if (options.hasProducer() && !call.isReplicatedOrReplayed()) {
-            throw CommandException.error("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
-        }
-    }
-
-    /// Whether the text has the form `ms-*`.
-    private static boolean hasAutoSequence(Slice text) {
-        int length = text.length();
-        return length > 2
-                && text.at(length - 1) == '*'
-                && text.at(length - 2) == '-'
-                && StreamIds.isUnsignedLong(text, 0, length - 2);
     }
 
     private static StreamId generateNextId(Streams stream, long nowMs) {
@@ -138,7 +119,7 @@ public final class StreamCommands implements Family {
         }
         if (hasAutoSequence && id.ms() == lastId.ms()) {
             if (lastId.seq() == -1) {
-                throw CommandException.ELEMENTS_TOO_LARGE; // Redis has this error, too
+                throw CommandException.STREAM_ID_TOO_SMALL;
             }
             return lastId.next();
         }
@@ -157,7 +138,7 @@ public final class StreamCommands implements Family {
         var journalRecord = call.journalAs(2 + options.journalArgumentCount() + call.count() - idIndex);
         journalRecord.bulk(JournalKeywords.XADD);
         journalRecord.bulk(call.at(1));
-        options.writeToJournalRecord(journalRecord, call.streams().content().length());
+        options.writeToJournalRecord(journalRecord, call.streams());
         journalRecord.bulk(call.streams().idText(id));
         for (int i = idIndex + 1; i < call.count(); i++) {
             journalRecord.bulk(call.at(i));
@@ -171,8 +152,7 @@ public final class StreamCommands implements Family {
             .keyAccess(KeyAccess.DELETES)
             .by(this::xtrim);
 
-    /// Replies with the number of entries that were removed. Journalled with the remaining length if the trim was
-    /// approximate.
+    /// Replies with the number of entries that were removed. Journalled as an exact trim with the same result.
     void xtrim(Call call) {
         var options = StreamTrimOptions.parse(call, false);
         var stream = call.streams();
@@ -181,11 +161,11 @@ public final class StreamCommands implements Family {
         }
         long trimmedCount = stream.trim(options.toStreamTrim(stream.encodingLimits()));
         stream.finishChanges(Event.XTRIM);
-        if (trimmedCount > 0 && options.isApproximate()) {
+        if (trimmedCount > 0 && options.dependsOnChunks()) {
             var journalRecord = call.journalAs(2 + options.journalArgumentCount());
             journalRecord.bulk(JournalKeywords.XTRIM);
             journalRecord.bulk(call.at(1));
-            options.writeToJournalRecord(journalRecord, stream.content().length());
+            options.writeToJournalRecord(journalRecord, stream);
         }
         call.reply().integer(trimmedCount);
     }
@@ -258,7 +238,7 @@ public final class StreamCommands implements Family {
             call.reply().integer(0);
             return;
         }
-        var ids = parseIds(call, 2, call.count());
+        var ids = StreamIds.parseAll(call, 2, call.count());
         call.expectWork(ids.length * stream.workStepsPerLookup());
         int deletedCount = 0;
         for (var id : ids) {
@@ -270,15 +250,6 @@ public final class StreamCommands implements Family {
         call.reply().integer(deletedCount);
     }
 
-    /// Parses the arguments from one index up to another, exclusive, as ids.
-    static StreamId[] parseIds(Call call, int fromIndex, int toIndex) {
-        var ids = new StreamId[toIndex - fromIndex];
-        for (int i = 0; i < ids.length; i++) {
-            ids[i] = StreamIds.parse(call.at(fromIndex + i), 0);
-        }
-        return ids;
-    }
-
     final Command xdelex = writes("xdelex key [KEEPREF|DELREF|ACKED] IDS numids:integer id [id ...]", FAST)
             .does("Deletes entries of a stream, with a choice for entries that consumer groups refer to.")
             .since("8.2.0", "O(1) for each entry and group")
@@ -288,84 +259,28 @@ public final class StreamCommands implements Family {
     /// Replies with an array with a number for each id: −1 if there is no such entry, 1 if it was deleted, 2 if a group
     /// still refers to it.
     void xdelex(Call call) {
-        var deletion = Deletion.parse(call, 2);
         var stream = call.streams();
         boolean exists = stream.openForWrite(call.at(1));
-        if (exists && deletion.referencePolicy != References.KEEP) {
-            StreamTrimOptions.expectLookupWork(call, deletion.ids.length);
-        } else if (exists) {
-            call.expectWork(deletion.ids.length * stream.workStepsPerLookup());
+        var deletion = StreamDeletion.parse(call, 2);
+        if (!exists) {
+            deletion.replyAllMissing(call);
+            return;
         }
-        call.reply().array(deletion.ids.length);
-        for (var id : deletion.ids) {
-            call.reply().integer(exists ? deleteEntry(stream, id, deletion.referencePolicy) : -1);
+        var ids = deletion.parseIds(call);
+        if (deletion.referencePolicy() == References.KEEP) {
+            call.expectWork(ids.length * stream.workStepsPerLookup());
+        } else {
+            StreamTrimOptions.expectLookupWork(call, ids.length);
         }
-        stream.finishChanges(Event.XDEL);
-    }
-
-    /// Deletes an entry; −1 if there is none, 1 if it was deleted, 2 if a group still refers to it.
-    static int deleteEntry(Streams stream, StreamId id, References referencePolicy) {
-        if (!stream.hasEntry(id)) {
-            return -1;
+        long lengthBefore = stream.content().length();
+        call.reply().array(ids.length);
+        for (var id : ids) {
+            call.reply().integer(deletion.deleteEntry(stream, id));
         }
-        if (referencePolicy == References.ACKNOWLEDGED && stream.groups().isNeededByAnyGroup(id)) {
-            return 2;
-        }
-        stream.deleteEntry(id);
-        if (referencePolicy == References.DELETE) {
-            stream.groups().acknowledgeInAllGroups(id.ms(), id.seq());
-        }
-        return 1;
-    }
-
-    /// The arguments `[KEEPREF|DELREF|ACKED] IDS numids id …`.
-    static final class Deletion {
-        private final References referencePolicy;
-        private final StreamId[] ids;
-
-        private Deletion(References referencePolicy, StreamId[] ids) {
-            this.referencePolicy = referencePolicy;
-            this.ids = ids;
-        }
-
-        References referencePolicy() {
-            return referencePolicy;
-        }
-
-        StreamId[] ids() {
-            return ids;
-        }
-
-        static Deletion parse(Call call, int firstOptionIndex) {
-            int argumentIndex = firstOptionIndex;
-            var referencePolicy = References.KEEP;
-            StreamId[] ids = null;
-            while (argumentIndex < call.count()) {
-                var givenPolicy = StreamTrimOptions.parseReferencePolicy(call.at(argumentIndex));
-                if (givenPolicy != null) {
-                    referencePolicy = givenPolicy;
-                    argumentIndex++;
-                } else if (ids == null && call.at(argumentIndex).is("IDS") && argumentIndex + 1 < call.count()) {
-                    long idCount = call.at(argumentIndex + 1).isLong()
-                            ? call.at(argumentIndex + 1).toLong()
-                            : 0;
-                    if (idCount <= 0) {
-                        throw CommandException.NUMIDS_NOT_POSITIVE;
-                    }
-                    if (idCount > call.count() - argumentIndex - 2) {
-                        throw CommandException.NUMIDS_MISMATCH;
-                    }
-                    int firstIdIndex = argumentIndex + 2;
-                    argumentIndex = firstIdIndex + (int) idCount;
-                    ids = parseIds(call, firstIdIndex, argumentIndex);
-                } else {
-                    throw SYNTAX;
-                }
-            }
-            if (ids == null) {
-                throw SYNTAX;
-            }
-            return new Deletion(referencePolicy, Objects.requireNonNull(ids));
+        if (stream.content().length() < lengthBefore) {
+            stream.finishChanges(Event.XDEL);
+        } else {
+            stream.finishChangesSilently();
         }
     }
 
@@ -415,11 +330,53 @@ public final class StreamCommands implements Family {
             }
         }
         call.expectWork(content.groupCount());
+        long newEntriesAdded = entriesAdded >= 0 ? entriesAdded : content.entriesAdded();
+        StreamDelivery.reserveBytes(call, bytesToJournalGroups(call, newEntriesAdded));
         stream.setMetadata(
                 id,
-                entriesAdded >= 0 ? entriesAdded : content.entriesAdded(),
+                newEntriesAdded,
                 maxDeletedId == null || maxDeletedId.equals(StreamId.MIN) ? content.maxDeletedId() : maxDeletedId);
+        lowerEntriesReadOfGroups(call);
         stream.finishChanges(Event.XSETID);
         call.reply().ok();
+    }
+
+    /// Each group that changes is journalled after the call itself.
+    private static void lowerEntriesReadOfGroups(Call call) {
+        var content = call.streams().content();
+        boolean isCallJournalled = false;
+        for (int i = 0; i < content.groupCount(); i++) {
+            var group = content.group(i);
+            if (!GroupPositions.hasReadTooMany(call, group)) {
+                continue;
+            }
+            if (!isCallJournalled) {
+                var journalRecord = call.journalAs(call.count());
+                journalRecord.bulk("XSETID");
+                for (int argument = 1; argument < call.count(); argument++) {
+                    journalRecord.bulk(call.at(argument));
+                }
+                isCallJournalled = true;
+            }
+            GroupPositions.lowerEntriesRead(call, group);
+            GroupPositions.journal(call, call.at(1), group);
+        }
+    }
+
+    /// The memory that [#lowerEntriesReadOfGroups(Call)] needs: the journal repeats the key, and holds its text
+    /// twice.
+    private static long bytesToJournalGroups(Call call, long entriesAdded) {
+        var content = call.streams().content();
+        long bytes = 0;
+        for (int i = 0; i < content.groupCount(); i++) {
+            var group = content.group(i);
+            if (group.entriesRead() > entriesAdded) {
+                bytes += 2L
+                        * (SETID_RECORD_BYTES
+                                + (long) call.at(1).length()
+                                + group.name().length());
+            }
+        }
+        return bytes;
     }
 }

@@ -70,7 +70,8 @@ final class StreamDelivery {
         reserveBytes(call, entryCount * bytesPerClaim());
     }
 
-    private static void reserveBytes(Call call, long bytes) {
+    /// Reserves memory for what a command adds and journals. Call it before the command changes anything.
+    static void reserveBytes(Call call, long bytes) {
         if (bytes > RESERVED_BYTES_MAX && !call.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
@@ -202,6 +203,9 @@ final class StreamDelivery {
             }
             repliedCount++;
         }
+        if (GroupPositions.hasReadTooMany(call, group)) {
+            GroupPositions.lowerEntriesRead(call, group);
+        }
         if (!noAck) {
             journalNewDeliveries(firstId, repliedCount);
         } else if (isConsumerNew) {
@@ -281,14 +285,7 @@ final class StreamDelivery {
 
     /// Journals how far the group has read.
     void journalLastDeliveredId() {
-        var journalRecord = call.journalAs(7);
-        journalRecord.bulk(JournalKeywords.XGROUP);
-        journalRecord.bulk("SETID");
-        journalRecord.bulk(key);
-        journalRecord.bulk(group.name());
-        journalRecord.bulk(stream.idText(group.lastDeliveredId()));
-        journalRecord.bulk("ENTRIESREAD");
-        journalRecord.bulk(group.entriesRead());
+        GroupPositions.journal(call, key, group);
     }
 
     /// Journals that an entry is pending for the consumer. If the entry was deleted, the record removes it from the

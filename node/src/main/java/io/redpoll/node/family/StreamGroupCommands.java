@@ -23,6 +23,12 @@ import io.redpoll.node.store.stream.StreamId;
 
 /// Consumer groups, which share the entries of a stream: commands that create and delete them, and XACK.
 public final class StreamGroupCommands implements Family {
+    /// As in Redis, options may be repeated up to these lengths of a call. Journals of former versions have longer
+    /// ones.
+    private static final int CREATE_ARGUMENTS_MAX = 8;
+
+    private static final int SETID_ARGUMENTS_MAX = 7;
+
     @Override
     public Group group() {
         return Group.STREAM;
@@ -59,6 +65,9 @@ public final class StreamGroupCommands implements Family {
         if (!stream.openForWrite(call.at(2)) && !hasMkStream) {
             throw CommandException.XGROUP_WITHOUT_KEY;
         }
+        if (call.count() > CREATE_ARGUMENTS_MAX && !call.isReplicatedOrReplayed()) {
+            throw subcommandSyntaxError(call);
+        }
         var lastDeliveredId = parseLastDeliveredId(call, stream);
         if (stream.exists() && stream.content().findGroup(call.at(3)) != null) {
             throw CommandException.BUSY_GROUP;
@@ -66,9 +75,10 @@ public final class StreamGroupCommands implements Family {
         if (!stream.exists()) {
             stream.createEmptyStream();
         }
-        stream.groups().create(call.at(3), lastDeliveredId, entriesRead);
+        long acceptedCount = GroupPositions.acceptedEntriesRead(call, entriesRead);
+        stream.groups().create(call.at(3), lastDeliveredId, acceptedCount);
         stream.finishChanges(Event.XGROUP_CREATE);
-        if (call.at(4).is("$")) {
+        if (call.at(4).is("$") || acceptedCount != entriesRead) {
             var journalRecord = call.journalAs(8);
             journalRecord.bulk(JournalKeywords.XGROUP);
             journalRecord.bulk("CREATE");
@@ -77,7 +87,7 @@ public final class StreamGroupCommands implements Family {
             journalRecord.bulk(stream.idText(lastDeliveredId));
             journalRecord.bulk("MKSTREAM");
             journalRecord.bulk("ENTRIESREAD");
-            journalRecord.bulk(entriesRead);
+            journalRecord.bulk(acceptedCount);
         }
         call.reply().ok();
     }
@@ -119,21 +129,17 @@ public final class StreamGroupCommands implements Family {
         }
         var stream = call.streams();
         var group = openGroupForWrite(call, stream);
+        if (call.count() > SETID_ARGUMENTS_MAX && !call.isReplicatedOrReplayed()) {
+            throw subcommandSyntaxError(call);
+        }
         var id = call.at(4);
         // As in Redis, `-` and `+` are allowed for SETID, but not for CREATE.
         var lastDeliveredId =
                 id.is("-") || id.is("+") ? StreamIds.parseRangeStart(id) : parseLastDeliveredId(call, stream);
-        stream.groups().setReadPosition(group, lastDeliveredId, entriesRead);
+        stream.groups().setReadPosition(group, lastDeliveredId, GroupPositions.acceptedEntriesRead(call, entriesRead));
         stream.finishChanges(Event.XGROUP_SETID);
-        if (call.at(4).is("$")) {
-            var journalRecord = call.journalAs(7);
-            journalRecord.bulk(JournalKeywords.XGROUP);
-            journalRecord.bulk("SETID");
-            journalRecord.bulk(call.at(2));
-            journalRecord.bulk(call.at(3));
-            journalRecord.bulk(stream.idText(lastDeliveredId));
-            journalRecord.bulk("ENTRIESREAD");
-            journalRecord.bulk(entriesRead);
+        if (id.is("$") || group.entriesRead() != entriesRead) {
+            GroupPositions.journal(call, call.at(2), group);
         }
         call.reply().ok();
     }
@@ -228,7 +234,7 @@ public final class StreamGroupCommands implements Family {
             return;
         }
         int acknowledgedCount = 0;
-        for (var id : StreamCommands.parseIds(call, 3, call.count())) {
+        for (var id : StreamIds.parseAll(call, 3, call.count())) {
             if (stream.groups().acknowledge(group, id.ms(), id.seq())) {
                 acknowledgedCount++;
             }
@@ -246,18 +252,21 @@ public final class StreamGroupCommands implements Family {
     /// Replies with an array, for each entry −1 if it was not pending, 1 if it was acknowledged and deleted, 2 if it
     /// was acknowledged and another group still refers to it.
     void xackdel(Call call) {
-        var deletion = StreamCommands.Deletion.parse(call, 3);
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
-        if (group != null) {
-            StreamTrimOptions.expectLookupWork(call, deletion.ids().length);
+        var deletion = StreamDeletion.parse(call, 3);
+        if (group == null) {
+            deletion.replyAllMissing(call);
+            return;
         }
-        call.reply().array(deletion.ids().length);
+        var ids = deletion.parseIds(call);
+        StreamTrimOptions.expectLookupWork(call, ids.length);
+        call.reply().array(ids.length);
         boolean isAnyDeleted = false;
-        for (var id : deletion.ids()) {
+        for (var id : ids) {
             int replyCode = -1;
-            if (group != null && stream.groups().acknowledge(group, id.ms(), id.seq())) {
-                replyCode = StreamCommands.deleteEntry(stream, id, deletion.referencePolicy());
+            if (stream.groups().acknowledge(group, id.ms(), id.seq())) {
+                replyCode = deletion.deleteEntry(stream, id);
                 isAnyDeleted |= replyCode == 1;
                 replyCode = replyCode == -1 ? 1 : replyCode; // was deleted before
             }

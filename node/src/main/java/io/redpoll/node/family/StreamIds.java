@@ -47,6 +47,24 @@ final class StreamIds {
                 dashIndex < length ? parseUnsignedLong(text, dashIndex + 1, length) : defaultSeq);
     }
 
+    /// Whether the text has the form `ms-*`.
+    static boolean hasAutoSequence(Slice text) {
+        int length = text.length();
+        return length > 2
+                && text.at(length - 1) == '*'
+                && text.at(length - 2) == '-'
+                && isUnsignedLong(text, 0, length - 2);
+    }
+
+    /// Parses the arguments from one index up to another, exclusive, as ids.
+    static StreamId[] parseAll(Call call, int fromIndex, int toIndex) {
+        var ids = new StreamId[toIndex - fromIndex];
+        for (int i = 0; i < ids.length; i++) {
+            ids[i] = parse(call.at(fromIndex + i), 0);
+        }
+        return ids;
+    }
+
     /// The start of an interval: an id, `-` or `+`; exclusive if it begins with `(`.
     static StreamId parseRangeStart(Slice text) {
         if (!isExclusive(text)) {

@@ -151,7 +151,7 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("name");
             reply.bulk(group.name());
             replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
-            replyEntriesReadAndLag(reply, content, group);
+            replyEntriesReadAndLag(call, content, group);
             reply.bulk("pel-count");
             reply.integer(group.pendingCount());
             if (showsReleasedCount) {
@@ -198,18 +198,24 @@ public final class StreamInfoCommands implements Family {
         reply.insertArrayHeader(replyStartIndex, repliedCount);
     }
 
-    private static void replyEntriesReadAndLag(RespWriter reply, StreamContent content, StreamGroup group) {
+    private static void replyEntriesReadAndLag(Call call, StreamContent content, StreamGroup group) {
+        var reply = call.reply();
         reply.bulk("entries-read");
-        replyIntegerOrNil(reply, group.entriesRead());
-        reply.bulk("lag");
-        replyIntegerOrNil(reply, content.lag(group));
-    }
-
-    private static void replyIntegerOrNil(RespWriter reply, long number) {
-        if (number == StreamGroup.ENTRIES_READ_UNKNOWN) {
+        if (group.entriesRead() == StreamGroup.ENTRIES_READ_UNKNOWN) {
             reply.nil();
         } else {
-            reply.integer(number);
+            reply.integer(group.entriesRead());
+        }
+        var lag = call.dialect().has(Behavior.LAG_LEAVES_OUT_TRIMMED_ENTRIES)
+                ? content.lagWithoutTrimmedEntries(group)
+                : content.lag(group);
+        reply.bulk("lag");
+        if (lag.isEmpty()) {
+            reply.nil();
+        } else if (call.dialect().has(Behavior.LAG_CAN_BE_NEGATIVE)) {
+            reply.integer(lag.getAsLong());
+        } else {
+            reply.integer(Math.max(0, lag.getAsLong())); // the counters may come from another server
         }
     }
 
@@ -235,7 +241,7 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("pending");
             reply.integer(group.pendingCount());
             replyId(reply, "last-delivered-id", stream, group.lastDeliveredId());
-            replyEntriesReadAndLag(reply, content, group);
+            replyEntriesReadAndLag(call, content, group);
         }
     }
 

@@ -305,7 +305,7 @@ public final class StreamPendingCommands implements Family {
             while (idsEndIndex < call.count() && StreamIds.parseOrNull(call.at(idsEndIndex), 0, 0) != null) {
                 idsEndIndex++;
             }
-            this.ids = StreamCommands.parseIds(call, 5, idsEndIndex);
+            this.ids = StreamIds.parseAll(call, 5, idsEndIndex);
             this.deliveryTimeMs = nowMs;
             var options = call.optionsFrom(idsEndIndex);
             while (options.next()) {

@@ -90,6 +90,7 @@ public final class StreamProducerCommands implements Family {
 
     /// Replies with OK. In the journal it follows XADD.
     void xidmprecord(Call call) {
+        var entryId = StreamIds.parse(call.at(4), 0);
         var producer = call.at(2);
         var idempotentId = call.at(3);
         if (producer.isEmpty()) {
@@ -98,7 +99,6 @@ public final class StreamProducerCommands implements Family {
         if (idempotentId.isEmpty()) {
             throw CommandException.error("idempotent ID must be non-empty");
         }
-        var entryId = StreamIds.parse(call.at(4), 0);
         var stream = call.streams();
         if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;

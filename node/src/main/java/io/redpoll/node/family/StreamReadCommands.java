@@ -12,6 +12,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Type;
 import io.redpoll.node.store.stream.StreamId;
@@ -80,7 +81,7 @@ public final class StreamReadCommands implements Family {
                     : call.at(streamsKeywordIndex).is("NOACK") ? 1 : 2;
         }
         int keyAndIdCount = call.count() - streamsKeywordIndex - 1;
-        if (keyAndIdCount <= 0 || keyAndIdCount % 2 != 0) {
+        if (keyAndIdCount < 2) {
             return false;
         }
         for (int i = 1; i <= keyAndIdCount / 2; i++) {
@@ -295,15 +296,23 @@ public final class StreamReadCommands implements Family {
                 }
                 return null;
             }
-            if (id.is("+") && !isXreadgroup) {
-                return exists && openedStream.content().length() > 0
-                        ? openedStream.lastEntryId().previous()
-                        : StreamId.MIN;
+            if (id.is("+")) {
+                if (isXreadgroup) {
+                    throw CommandException.PLUS_ID_IN_XREADGROUP;
+                }
+                return exists ? idBeforeLastEntry(call) : StreamId.MIN;
             }
             var parsedId = StreamIds.parse(id, 0);
             return isXreadgroup && parsedId.equals(StreamId.MAX)
                     ? null
                     : parsedId; // as in Redis, for which that id means `>`
+        }
+
+        private static StreamId idBeforeLastEntry(Call call) {
+            var lastId = call.dialect().has(Behavior.XREAD_PLUS_MEANS_LAST_GENERATED_ID)
+                    ? call.streams().content().lastId()
+                    : call.streams().lastEntryId();
+            return lastId.equals(StreamId.MIN) ? StreamId.MIN : lastId.previous();
         }
 
         /// Reports the estimated work of XREADGROUP before any stream is changed, so that a slow call can still move to
@@ -364,9 +373,15 @@ public final class StreamReadCommands implements Family {
             long workSteps = 0;
             var lastEntryId = StreamId.MAX; // looked up once, if a search finds nothing
             for (int i = 0; i < streamCount; i++) {
+                if (!call.at(firstKeyIndex + i).sameAs(key)) {
+                    continue;
+                }
+                if (call.at(firstKeyIndex + streamCount + i).is("+")
+                        && call.streams().open(key)) {
+                    readAfterIds[i] = idBeforeLastEntry(call); // a transaction may have added several entries
+                }
                 var id = readAfterIds[i];
-                if (!call.at(firstKeyIndex + i).sameAs(key)
-                        || (!isXreadgroup && id != null && !id.isBefore(lastEntryId))) {
+                if (!isXreadgroup && id != null && !id.isBefore(lastEntryId)) {
                     continue;
                 }
                 if (tryReplyForStream(call, i)) {

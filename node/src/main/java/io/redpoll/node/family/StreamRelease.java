@@ -60,7 +60,7 @@ final class StreamRelease {
         if (idCount == 0) {
             throw CommandException.error("syntax error, expected IDS keyword");
         }
-        ids = StreamCommands.parseIds(call, firstIdIndex, firstIdIndex + idCount);
+        ids = StreamIds.parseAll(call, firstIdIndex, firstIdIndex + idCount);
     }
 
     private static Mode parseMode(Slice word) {

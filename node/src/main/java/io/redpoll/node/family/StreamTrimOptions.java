@@ -6,6 +6,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.store.Streams;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.node.store.stream.StreamTrim;
 import io.redpoll.node.store.stream.StreamTrim.References;
@@ -38,6 +39,7 @@ final class StreamTrimOptions {
     private long trimmedEntriesMax;
     private boolean hasLimit;
     private References referencePolicy = References.KEEP;
+    private boolean hasReferencePolicy;
     private boolean hasNoMkStream;
     private int producerArgumentIndex;
     private boolean isIdmpAuto;
@@ -92,8 +94,9 @@ final class StreamTrimOptions {
             hasLimit = true;
         } else if (isXadd && word.is("NOMKSTREAM")) {
             hasNoMkStream = true;
-        } else if (givenPolicy != null) {
+        } else if (givenPolicy != null && (!hasReferencePolicy || call.isFromJournal())) { // former versions took two
             referencePolicy = givenPolicy;
+            hasReferencePolicy = true;
         } else if (isXadd && indexAfterOptions + 2 < call.count() && word.is("IDMP")) {
             parseProducer(call, "IDMP");
             indexAfterOptions++;
@@ -104,11 +107,23 @@ final class StreamTrimOptions {
             parseProducer(call, "IDMPAUTO");
             isIdmpAuto = true;
         } else if (isXadd) {
+            checkExplicitId(call, word);
             return false;
         } else {
             throw SYNTAX;
         }
         return true;
+    }
+
+    /// IDMP is refused with an explicit id, because such an entry cannot be added twice anyway. Commands from
+    /// other servers are exempt, because servers always send explicit ids.
+    private void checkExplicitId(Call call, Slice id) {
+        if (!StreamIds.hasAutoSequence(id) && StreamIds.parseOrNull(id, 0, 0) == null) {
+            throw CommandException.INVALID_STREAM_ID;
+        }
+        if (hasProducer() && !call.isReplicatedOrReplayed()) {
+            throw CommandException.error("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
+        }
     }
 
     private void parseProducer(Call call, String option) {
@@ -154,10 +169,6 @@ final class StreamTrimOptions {
 
     boolean hasTrimStrategy() {
         return hasTrimStrategy;
-    }
-
-    boolean isApproximate() {
-        return isApproximate;
     }
 
     boolean hasNoMkStream() {
@@ -226,40 +237,39 @@ final class StreamTrimOptions {
                 : call.at(producerArgumentIndex + 1);
     }
 
-    /// How many words [#writeToJournalRecord(RespWriter, long)] writes.
+    /// Whether the result of the trim depends on the stream's chunks, which a replay may not have.
+    boolean dependsOnChunks() {
+        return isApproximate || (hasTrimStrategy && referencePolicy == References.ACKNOWLEDGED);
+    }
+
+    /// How many words [#writeToJournalRecord(RespWriter, Streams)] writes.
     int journalArgumentCount() {
         if (!hasTrimStrategy) {
             return 0;
         }
-        return switch (referencePolicy) {
-            case KEEP -> 3;
-            case DELETE -> 4;
-            case ACKNOWLEDGED -> isApproximate ? 6 : 4;
-        };
+        return referencePolicy == References.KEEP ? 3 : 4;
     }
 
     /// Writes the options to the journal record, after the trim has run. The trim is written as an exact MAXLEN with
-    /// the remaining length. With ACKED, which may keep some entries, the options are written unchanged.
-    void writeToJournalRecord(RespWriter journalRecord, long remainingLength) {
+    /// the remaining length. With ACKED, which may keep some entries, it is an exact MINID after the last removed
+    /// one.
+    void writeToJournalRecord(RespWriter journalRecord, Streams stream) {
         if (!hasTrimStrategy) {
             return;
         }
-        if (referencePolicy != References.ACKNOWLEDGED) {
+        boolean isByMinId = referencePolicy == References.ACKNOWLEDGED
+                && !stream.lastTrimmedId().equals(StreamId.MAX);
+        if (isByMinId) {
+            journalRecord.bulk("MINID");
+            journalRecord.bulk("=");
+            journalRecord.bulk(stream.idText(stream.lastTrimmedId().next()));
+        } else {
             journalRecord.bulk(JournalKeywords.MAXLEN);
             journalRecord.bulk("=");
-            journalRecord.bulk(remainingLength);
-            if (referencePolicy == References.DELETE) {
-                journalRecord.bulk("DELREF");
-            }
-            return;
+            journalRecord.bulk(stream.content().length());
         }
-        journalRecord.bulk(trimsByMinId ? "MINID" : "MAXLEN");
-        journalRecord.bulk(isApproximate ? "~" : "=");
-        journalRecord.bulk(trimsByMinId ? minId.toString() : Long.toString(maxLength));
-        if (isApproximate) {
-            journalRecord.bulk("LIMIT");
-            journalRecord.bulk(trimmedEntriesMax);
+        if (referencePolicy != References.KEEP) {
+            journalRecord.bulk(referencePolicy == References.DELETE ? "DELREF" : "ACKED");
         }
-        journalRecord.bulk("ACKED");
     }
 }

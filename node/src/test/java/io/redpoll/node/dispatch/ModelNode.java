@@ -342,7 +342,7 @@ public final class ModelNode implements AutoCloseable {
 
     private void expectSame(ModelNode other, String where) {
         other.nowMs = nowMs;
-        assertEquals(content(), other.content(), () -> where + " after\n" + story());
+        assertEquals(content(other), other.content(this), () -> where + " after\n" + story());
         assertEquals(ask("DEBUG", "DIGEST"), other.ask("DEBUG", "DIGEST"), () -> where + " after\n" + story());
     }
 
@@ -453,7 +453,13 @@ public final class ModelNode implements AutoCloseable {
     }
 
     /// All data that must be the same after a restart, including streams with their groups.
-    private Map<String, String> content() {
+    ///
+    /// @param other the node to compare with. If it has another dialect, the fields that depend on that are left
+    ///     out
+    private Map<String, String> content(ModelNode other) {
+        var dialectFields = keyspaceConfig.dialect() == other.keyspaceConfig.dialect()
+                ? "^$"
+                : "\\$(lag|nacked-count|idmp-\\w+|[ip]ids-\\w+), [^,]+, ";
         var content = new Content();
         keyspace.locks().lockAll();
         try {
@@ -465,6 +471,7 @@ public final class ModelNode implements AutoCloseable {
                 key,
                 ask("XINFO", "STREAM", key, "FULL", "COUNT", 0)
                         .replaceAll("\\$(seen|active)-time, :-?\\d+, ", "")
+                        .replaceAll(dialectFields, "")
                         .replaceAll("\\$radix-tree-(keys|nodes), :\\d+, ", ""),
                 String::concat));
         return content.values;

@@ -281,7 +281,7 @@ class StreamReadCommandsTest {
                 > COMMAND GETKEYS XREAD COUNT 1 STREAMS STREAMS 0
                 < [$STREAMS]
                 > COMMAND GETKEYS XREAD STREAMS a b 0
-                < -ERR Invalid arguments specified for command
+                < [$a]
                 """);
     }
 

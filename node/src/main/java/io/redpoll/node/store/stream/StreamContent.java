@@ -4,6 +4,7 @@ import io.redpoll.node.store.listpack.Listpack;
 import io.redpoll.node.store.tree.CountedTree;
 import io.redpoll.node.store.tree.TreeCursor;
 import io.redpoll.platform.bytes.Slice;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// A read-only view of a stream: its metadata, its entries, its groups.
@@ -114,17 +115,29 @@ public final class StreamContent {
         return producersBlockAddress == 0 ? null : producers.pointTo(producersBlockAddress);
     }
 
-    /// How many entries a group has not read yet; [StreamGroup#ENTRIES_READ_UNKNOWN] if that cannot be computed.
-    public long lag(StreamGroup consumerGroup) {
+    /// How many entries a group has not read yet; empty if that cannot be computed. It is negative if the group
+    /// counts more entries read than were added.
+    public OptionalLong lag(StreamGroup consumerGroup) {
         if (entriesAdded() == 0) {
-            return 0;
+            return OptionalLong.of(0);
         }
-        if (consumerGroup.entriesRead() != StreamGroup.ENTRIES_READ_UNKNOWN
-                && !mayHaveDeletionsAtOrAfter(consumerGroup.lastDeliveredId())) {
-            return entriesAdded() - consumerGroup.entriesRead();
+        long entriesRead = consumerGroup.entriesRead();
+        if (entriesRead == StreamGroup.ENTRIES_READ_UNKNOWN
+                || mayHaveDeletionsAtOrAfter(consumerGroup.lastDeliveredId())) {
+            entriesRead = entriesAddedUpTo(consumerGroup.lastDeliveredId());
         }
-        long entriesRead = entriesAddedUpTo(consumerGroup.lastDeliveredId());
-        return entriesRead == StreamGroup.ENTRIES_READ_UNKNOWN ? entriesRead : entriesAdded() - entriesRead;
+        return entriesRead == StreamGroup.ENTRIES_READ_UNKNOWN
+                ? OptionalLong.empty()
+                : OptionalLong.of(entriesAdded() - entriesRead);
+    }
+
+    /// Like [#lag(StreamGroup)], but the length of the stream if the group has read none of its entries and there
+    /// are no gaps. So entries that were trimmed before the group read them do not count.
+    public OptionalLong lagWithoutTrimmedEntries(StreamGroup consumerGroup) {
+        boolean isAllUnread = length() == 0
+                || (consumerGroup.lastDeliveredId().isBefore(firstId())
+                        && maxDeletedId().isBefore(firstId()));
+        return isAllUnread ? OptionalLong.of(length()) : lag(consumerGroup);
     }
 
     /// Whether an entry with this id or a greater one may have been deleted.

@@ -52,6 +52,8 @@ public abstract class StreamEditor {
     private final ProducerIds producerIds;
     private final StreamIdText idText = new StreamIdText();
 
+    private StreamId lastTrimmedId = StreamId.MIN;
+
     // The current chunk. Its id determines its place in the tree.
     private long currentChunkAddress;
     private long chunkBaseIdMs;
@@ -372,6 +374,12 @@ public abstract class StreamEditor {
         return found;
     }
 
+    private void goToChunkOfEntry(StreamEntries entry) {
+        currentChunkAddress = entry.chunkAddress();
+        chunkBaseIdMs = entry.chunkBaseIdMs();
+        chunkBaseIdSeq = entry.chunkBaseIdSeq();
+    }
+
     private boolean goToInlineChunk() {
         if (StreamRoot.chunkTreeOrMarker(rootAddress()) == StreamRoot.NO_CHUNK) {
             return false;
@@ -477,9 +485,7 @@ public abstract class StreamEditor {
             return false;
         }
         countChange();
-        currentChunkAddress = scratchEntries.chunkAddress();
-        chunkBaseIdMs = scratchEntries.chunkBaseIdMs();
-        chunkBaseIdSeq = scratchEntries.chunkBaseIdSeq();
+        goToChunkOfEntry(scratchEntries);
         StreamChunk.markDeleted(currentChunkAddress, scratchEntries.entryAddress());
         onEntriesMarkedDeleted(1);
         if (id.isAfter(StreamRoot.id(rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET))) {
@@ -524,7 +530,8 @@ public abstract class StreamEditor {
                 return removedCount;
             }
             if (!isWholeChunkTrimmed(trim, liveCount)) {
-                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, removesPendingEntries);
+                long trimmed =
+                        trim.isApproximate() && !removesPendingEntries ? 0 : trimInChunk(trim, removesPendingEntries);
                 removedCount += trimmed;
                 if (trimmed < liveCount) {
                     return removedCount;
@@ -595,23 +602,42 @@ public abstract class StreamEditor {
         }
     }
 
+    /// The greatest id that the last trim with [StreamTrim.References#ACKNOWLEDGED] removed; 0-0 if it removed
+    /// none.
+    public StreamId lastTrimmedId() {
+        return lastTrimmedId;
+    }
+
     /// Checks one entry after the other, and skips those that a group has not received or acknowledged yet.
+    ///
+    /// As in Redis, it ends with the first chunk that a plain trim would not remove as a whole, or before one that
+    /// could exceed the limit. A replay ignores chunks, because it may have other ones.
     private long trimAcknowledged(StreamTrim trim) {
         var originalMaxDeletedId = StreamRoot.id(rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET);
+        long removedCountMax = trim.removedEntriesMax() == 0 ? Long.MAX_VALUE : trim.removedEntriesMax();
         long removedCount = 0;
-        long surplus = StreamRoot.length(rootAddress()) - trim.maxLength();
+        long entriesLeftInChunk = 0;
+        boolean isLastChunk = false;
         var from = StreamId.MIN;
-        while ((trim.isByMinId() || surplus > 0)
-                && (trim.removedEntriesMax() == 0 || removedCount < trim.removedEntriesMax())
-                && scratchEntries.open(tree, rootAddress(), from, StreamId.MAX).next()) {
-            var id = scratchEntries.id();
-            if (trim.isByMinId() && !id.isBefore(trim.minId())) {
-                break;
+        lastTrimmedId = StreamId.MIN;
+        while (mayNeedTrimming(trim, 0)
+                && removedCount < removedCountMax
+                && scratchEntries.open(tree, rootAddress(), from, StreamId.MAX).next()
+                && shouldTrimEntry(trim, 0)) {
+            if (entriesLeftInChunk == 0 && !isReplaying()) {
+                goToChunkOfEntry(scratchEntries);
+                entriesLeftInChunk = StreamChunk.liveCount(currentChunkAddress);
+                if (isLastChunk || entriesLeftInChunk > removedCountMax - removedCount) {
+                    break;
+                }
+                isLastChunk = !isWholeChunkTrimmed(trim, entriesLeftInChunk);
             }
+            entriesLeftInChunk--;
+            var id = scratchEntries.id();
             if (!groups.isNeededByAnyGroup(id)) {
                 deleteEntry(id);
+                lastTrimmedId = id;
                 removedCount++;
-                surplus--;
             }
             if (id.equals(StreamId.MAX)) {
                 break;
@@ -634,6 +660,5 @@ public abstract class StreamEditor {
         var clampedMaxDeletedId = maxDeletedId.isAfter(lastId) ? lastId : maxDeletedId;
         StreamRoot.setId(
                 rootAddress(), StreamRoot.MAX_DELETED_ID_OFFSET, clampedMaxDeletedId.ms(), clampedMaxDeletedId.seq());
-        groups.clampAllEntriesRead();
     }
 }

@@ -27,7 +27,7 @@ public final class StreamGroups {
 
     /// Adds a new group.
     public void create(Slice name, StreamId lastDeliveredId, long entriesRead) {
-        long groupAddress = StreamGroup.create(cache, name, lastDeliveredId, clampEntriesRead(entriesRead));
+        long groupAddress = StreamGroup.create(cache, name, lastDeliveredId, entriesRead);
         long root = stream.rootAddress();
         StreamRoot.setGroupList(root, NamedBlocks.add(cache, StreamRoot.groupList(root), groupAddress, name));
         stream.countChange();
@@ -42,24 +42,8 @@ public final class StreamGroups {
 
     /// Sets the id of the last entry that a group has read, and how many entries it has read so far.
     public void setReadPosition(StreamGroup group, StreamId lastDeliveredId, long entriesRead) {
-        StreamGroup.setReadPosition(
-                group.blockAddress(), lastDeliveredId.ms(), lastDeliveredId.seq(), clampEntriesRead(entriesRead));
+        StreamGroup.setReadPosition(group.blockAddress(), lastDeliveredId.ms(), lastDeliveredId.seq(), entriesRead);
         stream.countChange();
-    }
-
-    /// Lowers each group's count of entries read to the stream's count of entries added.
-    void clampAllEntriesRead() {
-        long groupListAddress = StreamRoot.groupList(stream.rootAddress());
-        for (int i = 0; i < AddressList.count(groupListAddress); i++) {
-            groupView.pointAt(AddressList.at(groupListAddress, i));
-            setReadPosition(groupView, groupView.lastDeliveredId(), groupView.entriesRead());
-        }
-    }
-
-    /// A group cannot have read more entries than were added: its lag would be negative.
-    private long clampEntriesRead(long entriesRead) {
-        return Math.max(
-                StreamGroup.ENTRIES_READ_UNKNOWN, Math.min(entriesRead, StreamRoot.entriesAdded(stream.rootAddress())));
     }
 
     /// Advances a group to an entry that it has just read, and updates its count of entries read. The id must be

@@ -3,7 +3,8 @@ package io.redpoll.node.store.stream;
 /// How a stream is trimmed: to a number of entries, or to a minimum id.
 ///
 /// @param isByMinId whether `minId` is used; otherwise `maxLength`
-/// @param isApproximate whether to remove whole chunks only, so that a few more entries may stay
+/// @param isApproximate whether to remove whole chunks only, so that a few more entries may stay. As in Redis,
+///     it has this effect only with [References#KEEP]
 /// @param removedEntriesMax the most entries to remove; 0 for no limit
 /// @param pendingEntryPolicy what to do with entries that consumer groups still refer to
 public record StreamTrim(
