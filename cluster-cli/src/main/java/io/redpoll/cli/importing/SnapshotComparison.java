@@ -3,6 +3,7 @@ package io.redpoll.cli.importing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.rdb.RdbFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -135,9 +136,16 @@ final class SnapshotComparison {
         tableIndexesFoundInSource.set(tableIndex);
         if (targetValueDigests[tableIndex] != valueDigest(entry)) {
             addDifference("another value", entry);
-        } else if (targetExpiryTimesMs[tableIndex] != entry.expiresAtMs()) {
+        } else if (!hasSameExpiry(entry, targetExpiryTimesMs[tableIndex])) {
             addDifference("another expiry", entry);
         }
+    }
+
+    /// Before Redis 7, a master sends relative times to its replicas, so that their keys expire a little later.
+    private static boolean hasSameExpiry(RdbFile.Entry sourceEntry, long targetExpiresAtMs) {
+        return sourceEntry.rdbVersion() < RdbVersion.REDIS_7_0.formatVersionNumber()
+                ? (sourceEntry.expiresAtMs() == 0) == (targetExpiresAtMs == 0)
+                : sourceEntry.expiresAtMs() == targetExpiresAtMs;
     }
 
     private void addDifference(String differenceKind, RdbFile.Entry entry) {

@@ -74,6 +74,11 @@ public final class RdbFile implements AutoCloseable {
             this.reader = reader;
         }
 
+        /// The version of the file's format, or the newest known one.
+        public int rdbVersion() {
+            return rdbVersion;
+        }
+
         public int database() {
             return database;
         }
