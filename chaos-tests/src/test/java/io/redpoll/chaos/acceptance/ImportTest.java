@@ -12,7 +12,9 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Rotation;
 import io.redpoll.testing.SampleData;
@@ -148,6 +150,37 @@ class ImportTest {
             assertTrue(
                     partial.output().contains("not imported: 1 keys of the module type vectorset"), partial.output());
             assertEquals(2L, Wire.ask(target, "DBSIZE"));
+        }
+    }
+
+    @Test
+    @Rotates
+    void slotThatValkeyFlushesIsDeletedInTheTarget(LocalServers servers) throws Exception {
+        var target = servers.startNode("--save", "");
+        var enter = servers.directory().resolve("enter");
+        String[] directives = {
+            "--cluster-enabled", "yes", "--cluster-port", "" + Ports.take(), "--cluster-announce-ip", "127.0.0.1"
+        };
+        try (var source = ServerRelease.VALKEY_9_1.start(
+                        Files.createDirectory(servers.directory().resolve("valkey")), directives);
+                var from = new RespClient(source.port())) {
+            assertEquals("+OK", from.ask("CLUSTER ADDSLOTSRANGE 0 16383"));
+            Await.until(
+                    "the cluster serves",
+                    WAIT_MAX,
+                    () -> from.ask("SET a stays").equals("+OK"));
+            assertEquals("+OK", from.ask("SET b deleted"));
+            var command = importWithoutPassword(source, target, "--follow");
+            var imported =
+                    CompletableFuture.supplyAsync(() -> run(withEnter(enter, command)), Thread::startVirtualThread);
+            Await.until("the first copy", WAIT_MAX, () -> imported.isDone() || Wire.ask(target, "GET", "b") != null);
+
+            assertEquals("+OK", from.ask("CLUSTER FLUSHSLOT 3300"));
+            Files.createFile(enter);
+
+            var outcome = imported.join();
+            assertEquals(0, outcome.code(), outcome.output());
+            assertEquals(List.of("a"), Wire.ask(target, "KEYS", "*"));
         }
     }
 

@@ -29,6 +29,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -125,6 +126,7 @@ final class CommandSender {
             case "select" -> selectedDatabase = currentCommand.count() > 1 ? parseDatabase(currentCommand.at(1)) : 0;
             case "flushall", "flushdb" -> forwardFlushCommand(name);
             case "swapdb" -> forwardSwapdb();
+            case "cluster" -> forwardClusterCommand();
             case "script" -> masterPipelines.forEach(master -> master.send(currentCommand.copyAllArguments()));
             case "function" -> forwardFunction();
             case "publish" -> masterPipelines.getFirst().send(currentCommand.copyAllArguments());
@@ -172,7 +174,7 @@ final class CommandSender {
                 for (int databaseNumber :
                         commandName.equals("flushdb") ? List.of(selectedDatabase) : databasesInUse(master)) {
                     master.selectDatabase(databaseNumber);
-                    unlinkKeysInSourceSlots(master);
+                    unlinkKeysInSlots(master, sourceSlots::get);
                 }
             }
             return;
@@ -182,6 +184,24 @@ final class CommandSender {
                 master.selectDatabase(selectedDatabase);
             }
             master.send(toArguments(commandName));
+        }
+    }
+
+    /// Valkey replicates CLUSTER FLUSHSLOT, and the progress of slot migrations.
+    private void forwardClusterCommand() {
+        if (currentCommand.count() < 3
+                || !currentCommand.at(1).is("FLUSHSLOT")
+                || !currentCommand.at(2).isLong()) {
+            skippedData.countSkipped("commands of slot migrations");
+            return;
+        }
+        long deletedSlot = currentCommand.at(2).toLong();
+        requireTargetWasEmpty("cluster flushslot");
+        for (var master : masterPipelines) {
+            for (int databaseNumber : databasesInUse(master)) {
+                master.selectDatabase(databaseNumber);
+                unlinkKeysInSlots(master, slot -> slot == deletedSlot && sourceSlots.get(slot));
+            }
         }
     }
 
@@ -196,9 +216,8 @@ final class CommandSender {
                 .toList();
     }
 
-    /// Deletes the keys of the source master's slots, because in a cluster a master's FLUSHALL affects only its own
-    /// slots.
-    private void unlinkKeysInSourceSlots(Pipeline master) {
+    /// Deletes the keys of some slots. In a cluster, even a master's FLUSHALL affects only its own slots.
+    private static void unlinkKeysInSlots(Pipeline master, IntPredicate isSlotDeleted) {
         var cursor = toArguments("0")[0];
         do {
             if (!(master.call(toArguments("SCAN", cursor, "COUNT", "1000")) instanceof List<?> reply
@@ -209,7 +228,7 @@ final class CommandSender {
             }
             cursor = nextCursor;
             for (var each : keys) {
-                if (each instanceof byte[] key && sourceSlots.get(HashSlot.of(key))) {
+                if (each instanceof byte[] key && isSlotDeleted.test(HashSlot.of(key))) {
                     master.send(toArguments("UNLINK", key));
                 }
             }
