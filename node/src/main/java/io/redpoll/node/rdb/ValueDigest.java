@@ -107,8 +107,9 @@ final class ValueDigest implements RdbSink {
         digest += mix(consumerHash, id);
     }
 
+    /// Counts as pending for the consumer with the empty name, which has such entries in the other formats.
     @Override
     public void onReleasedEntry(StreamId id, long deliveryCount) {
-        digest += mix(groupHash, id);
+        digest += mix(mix(groupHash, new Slice().hash()), id);
     }
 }
