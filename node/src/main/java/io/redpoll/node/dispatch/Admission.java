@@ -38,7 +38,7 @@ public final class Admission {
             return CommandException.unknownCommand(call);
         }
         if (command.hasSubcommands() && call.count() > 1) {
-            return CommandException.unknownSubcommand(command.name, call.at(1).prefixAsText(4 * 128));
+            return CommandException.unknownSubcommand(command.name, call.at(1));
         }
         if (!command.acceptsArgumentCount(call.count())) {
             return CommandException.wrongNumberOfArguments(command.name);

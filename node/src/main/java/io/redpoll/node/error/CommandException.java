@@ -444,19 +444,18 @@ public final class CommandException extends RuntimeException {
     }
 
     /// A stream has no such group.
-    public static CommandException noSuchGroup(String key, String group) {
-        return new CommandException("NOGROUP No such consumer group '" + group + "' for key name '" + key + "'");
+    public static CommandException noSuchGroup(Slice key, Slice group) {
+        return quoting("NOGROUP No such consumer group '%s' for key name '%s'", group, key);
     }
 
     /// There is no such stream, or it has no such group.
-    public static CommandException noSuchKeyOrGroup(String key, String group) {
-        return new CommandException("NOGROUP No such key '" + key + "' or consumer group '" + group + "'");
+    public static CommandException noSuchKeyOrGroup(Slice key, Slice group) {
+        return quoting("NOGROUP No such key '%s' or consumer group '%s'", key, group);
     }
 
-    /// Like [#noSuchKeyOrGroup(String, String)], with the text for XREADGROUP.
-    public static CommandException noGroupInXreadgroup(String key, String group) {
-        return new CommandException(
-                "NOGROUP No such key '" + key + "' or consumer group '" + group + "' in XREADGROUP with GROUP option");
+    /// Like [#noSuchKeyOrGroup(Slice, Slice)], with the text for XREADGROUP.
+    public static CommandException noGroupInXreadgroup(Slice key, Slice group) {
+        return quoting("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", key, group);
     }
 
     /// XREAD or XREADGROUP has more streams than ids, or fewer.
@@ -497,9 +496,9 @@ public final class CommandException extends RuntimeException {
     /// The container has no subcommand of that name.
     ///
     /// @param parentCommand its name in lower case
-    public static CommandException unknownSubcommand(String parentCommand, String subcommand) {
-        return error("unknown subcommand '" + truncate(subcommand, 128) + "'. Try " + Ascii.toUpperCase(parentCommand)
-                + " HELP.");
+    public static CommandException unknownSubcommand(String parentCommand, Slice subcommand) {
+        return ofLatin1("ERR unknown subcommand '" + quote(subcommand, 128) + "'. Try "
+                + Ascii.toUpperCase(parentCommand) + " HELP.");
     }
 
     /// The subcommand exists, but not with these arguments.

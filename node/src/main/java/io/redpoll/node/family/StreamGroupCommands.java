@@ -150,7 +150,7 @@ public final class StreamGroupCommands implements Family {
         }
         var group = stream.content().findGroup(call.at(3));
         if (group == null) {
-            throw CommandException.noSuchGroup(call.at(2).toString(), call.at(3).toString());
+            throw CommandException.noSuchGroup(call.at(2), call.at(3));
         }
         return group;
     }

@@ -256,7 +256,7 @@ public final class StreamInfoCommands implements Family {
     void xinfoConsumers(Call call) {
         var group = openExistingStream(call).content().findGroup(call.at(3));
         if (group == null) {
-            throw CommandException.noSuchGroup(call.at(2).toString(), call.at(3).toString());
+            throw CommandException.noSuchGroup(call.at(2), call.at(3));
         }
         call.expectWork(group.consumerCount());
         var reply = call.reply();

@@ -98,8 +98,7 @@ public final class StreamPendingCommands implements Family {
     }
 
     private static CommandException noKeyOrGroupError(Call call) {
-        return CommandException.noSuchKeyOrGroup(
-                call.at(1).toString(), call.at(2).toString());
+        return CommandException.noSuchKeyOrGroup(call.at(1), call.at(2));
     }
 
     private static void replyPendingSummary(RespWriter reply, Streams stream, StreamGroup group) {
@@ -324,7 +323,7 @@ public final class StreamPendingCommands implements Family {
                 } else if (options.is("LASTID") && options.hasArgumentsLeft(1)) {
                     lastId = StreamIds.parse(options.value(), 0);
                 } else {
-                    throw CommandException.error("Unrecognized XCLAIM option '" + word + "'");
+                    throw CommandException.quoting("ERR Unrecognized XCLAIM option '%s'", word);
                 }
             }
             // As in Redis, a negative or future delivery time is replaced by the current time (t_stream.c,

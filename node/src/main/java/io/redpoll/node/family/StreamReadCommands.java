@@ -268,8 +268,7 @@ public final class StreamReadCommands implements Family {
         }
 
         private CommandException noGroupError(Call call, Slice key) {
-            return CommandException.noGroupInXreadgroup(
-                    key.toString(), call.at(groupNameIndex).toString());
+            return CommandException.noGroupInXreadgroup(key, call.at(groupNameIndex));
         }
 
         private @Nullable StreamId resolveAfterId(Call call, int streamIndex) {

@@ -54,7 +54,7 @@ final class StreamRelease {
                 isFromSnapshot = hasForce && call.isFromJournal();
                 hasForce = true;
             } else {
-                throw CommandException.error("Unrecognized XNACK option '" + word + "'");
+                throw CommandException.quoting("ERR Unrecognized XNACK option '%s'", word);
             }
         }
         if (idCount == 0) {

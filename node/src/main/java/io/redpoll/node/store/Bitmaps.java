@@ -45,8 +45,8 @@ public final class Bitmaps {
         }
         long valueAddress = KeyRecord.valueAddress(recordAddress);
         int previousBit = Bits.get(valueAddress, bitOffset);
+        KeyRecord.setKind(recordAddress, Strings.EDITED_IN_PLACE_KIND);
         if (previousBit != bit) {
-            KeyRecord.setKind(recordAddress, Strings.EDITED_IN_PLACE_KIND);
             Bits.put(valueAddress, bitOffset, bit);
             access.reportChange(key, Event.SETBIT);
         }

@@ -33,6 +33,10 @@ final class Encoding {
     /// The address of the root of a [module type's][ModuleValueType] value.
     static final int MODULE = 9;
 
+    /// The bytes of a string that is the result of a floating-point addition. Redis stores it as text, even if it is a
+    /// whole number, which OBJECT ENCODING shows.
+    static final int FLOAT_STRING = 10;
+
     private static final int ENCODING_SHIFT = 4;
 
     private Encoding() {}
@@ -44,7 +48,7 @@ final class Encoding {
 
     /// Whether values with this encoding point to blocks outside their record.
     static boolean hasExternalBlocks(int encoding) {
-        return encoding >= TABLE && encoding != EDITED_STRING;
+        return encoding >= TABLE && encoding != EDITED_STRING && encoding != FLOAT_STRING;
     }
 
     static int typeOfKind(int kind) {

@@ -21,7 +21,9 @@ final class EncodingNames {
         if (commonName.equals("listpackex") && dialect.has(Behavior.FIELD_EXPIRY_NEEDS_HASHTABLE)) {
             return "hashtable";
         }
-        if (KeyRecord.kind(recordAddress) != Type.STRING || commonName.equals("int")) {
+        if (!KeyRecord.isString(recordAddress)
+                || KeyRecord.encoding(recordAddress) == Encoding.EDITED_STRING
+                || commonName.equals("int")) {
             return commonName;
         }
         int keyBytes = KeyRecord.keyLength(recordAddress);

@@ -19,7 +19,7 @@ final class StringType implements ValueType {
         if (encoding == Encoding.EDITED_STRING) {
             return "raw";
         }
-        if (Numbers.isLong(valueAddress, length)) {
+        if (encoding != Encoding.FLOAT_STRING && Numbers.isLong(valueAddress, length)) {
             return "int";
         }
         return length <= EMBSTR_BYTES_MAX ? "embstr" : "raw";

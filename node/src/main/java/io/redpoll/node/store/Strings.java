@@ -87,17 +87,24 @@ public final class Strings {
     /// Stores the new value of a counter. The expiry time stays, and the key does not count as overwritten.
     public void setNumber(Slice key, Slice number, Event event) {
         long recordAddress = findForWrite(key);
-        write(key, recordAddress, number, recordAddress == 0 ? NO_EXPIRY : KeyRecord.expiresAt(recordAddress));
+        long expiresAtMs = recordAddress == 0 ? NO_EXPIRY : KeyRecord.expiresAt(recordAddress);
+        recordAddress = write(key, recordAddress, number, expiresAtMs);
+        if (event == Event.INCRBYFLOAT) {
+            KeyRecord.setKind(recordAddress, Encoding.kind(Type.STRING, Encoding.FLOAT_STRING));
+        }
         access.reportChange(key, event);
     }
 
+    /// Stores the value, and returns its record.
+    ///
     /// @param foundRecord the key's record, which was just found; 0 if there is none
-    private void write(Slice key, long foundRecord, Slice value, long expiresAtMs) {
+    private long write(Slice key, long foundRecord, Slice value, long expiresAtMs) {
         int length = value.length();
         long recordAddress = foundRecord == 0
                 ? table.createRecord(key, Type.STRING, length, expiresAtMs)
                 : table.replaceRecord(foundRecord, key, Type.STRING, length, expiresAtMs);
         Memory.copy(value.address(), KeyRecord.valueAddress(recordAddress), length);
+        return recordAddress;
     }
 
     /// Length of the value in bytes; 0 if there is no key.

@@ -61,6 +61,9 @@ class RealServerTest {
             blocking BLMPOP 0 1 l2 LEFT COUNT 2
             transaction RPUSH l2 a b & RPUSH l2 c d e
             """,
+            "INCRBYFLOAT s1 1 ; OBJECT ENCODING s1 ; SET s2 1 ; SETBIT s2 7 1 ; OBJECT ENCODING s2",
+            "RPUSH l1 a ; SETRANGE l1 9223372036854775807 a ; HGETEX l1 FIELDS 2 a",
+            "XPENDING x1 \\xff ; EXPIRE s1 1 \\xff ; OBJECT \\xff",
             "blocking BZPOPMIN z1 0 ; blocking BZPOPMAX z1 0 ; ZADD z1 1 a ; ZADD z2 1 a 2 b ; RENAME z2 z1",
             """
             XGROUP CREATE x1 ga 0 MKSTREAM

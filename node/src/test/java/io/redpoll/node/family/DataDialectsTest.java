@@ -37,6 +37,10 @@ class DataDialectsTest {
             valkey | MSETEX 2 k v                                     | -ERR syntax error
             common | SET s 2 EX 10 EX 20                              | +OK
             common | SETRANGE h 9223372036854775807 a                 | -WRONGTYPE Operation against a key holding the wrong kind of value
+            common | INCRBYFLOAT s 1 ; OBJECT ENCODING s              | $embstr
+            common | INCRBYFLOAT s 1 ; INCR s ; OBJECT ENCODING s     | $int
+            common | INCRBYFLOAT s 1 ; COPY s t ; DEL s ; GET t       | $2
+            common | SETBIT s 7 1 ; OBJECT ENCODING s                 | $raw
             common | HINCRBYFLOAT h a inf                             | -ERR value is NaN or Infinity
             redis  | HEXPIRE h 10 FIELDS 1 a NX                       | [:1]
             valkey | HEXPIRE h 10 FIELDS 1 a NX                       | -ERR numfields should be greater than 0 and match the provided number of fields

@@ -329,4 +329,21 @@ class NotificationsTest {
                 < +OK
                 """);
     }
+
+    @Test
+    void subkeyChannelsNameExpiredFields() {
+        transcriptOfOurs("""
+                > HSET h a 1 b 2
+                < :2
+                > CONFIG SET notify-keyspace-events hT
+                < +OK
+                s> SUBSCRIBE __subkeyevent@0__:hexpired
+                s< [$subscribe, $__subkeyevent@0__:hexpired, :1]
+                > HPEXPIRE h 1 FIELDS 1 b
+                < [:1]
+                s< [$message, $__subkeyevent@0__:hexpired, $1:h|1:b]
+                > CONFIG SET notify-keyspace-events ""
+                < +OK
+                """);
+    }
 }
