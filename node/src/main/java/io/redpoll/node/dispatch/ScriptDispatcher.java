@@ -214,7 +214,7 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         if (command.hasSubcommands() && count > 1) {
             throw access.dialect().has(Behavior.SCRIPT_ERROR_NAMES_UNKNOWN_SUBCOMMAND)
-                    ? CommandException.unknownSubcommand(command.name, arguments[1].prefixAsText(4 * 128))
+                    ? CommandException.unknownSubcommand(command.name, arguments[1])
                     : CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
         boolean isExemptFromNoScript =
