@@ -466,10 +466,8 @@ final class GeoSearch {
                 });
             }
             result.sort();
-            if (result.count() > 0) {
-                // Another machine may compute slightly different distances.
-                JournalledElements.journalSortedSet(call, key, result);
-            }
+            // Another machine may compute slightly different distances, and only Valkey knows polygons.
+            JournalledElements.journalSortedSet(call, key, result);
             call.reply().integer(result.storeAt(key, event));
         }
     }

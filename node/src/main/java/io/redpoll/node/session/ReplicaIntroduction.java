@@ -9,6 +9,7 @@ public final class ReplicaIntroduction {
     private volatile boolean acceptsNewReplicationId;
     private volatile boolean wantsEarlyFullResyncReply;
     private volatile boolean isValkey9OrLater;
+    private volatile boolean isRedis8OrLater;
     private volatile boolean wantsOnlySnapshot;
     private volatile boolean excludesKeys;
     private volatile boolean excludesFunctions;
@@ -48,7 +49,14 @@ public final class ReplicaIntroduction {
             acceptsNewReplicationId = true;
         } else if (capabilityName.equalsIgnoreCase("early-offset")) {
             wantsEarlyFullResyncReply = true;
+        } else if (capabilityName.equalsIgnoreCase("rdb-channel-repl")) {
+            isRedis8OrLater = true;
         }
+    }
+
+    /// `capa rdb-channel-repl`, which Redis announces by default since version 8.
+    public boolean isRedis8OrLater() {
+        return isRedis8OrLater;
     }
 
     /// `version`: whether it is a Valkey of version 9 or later, whose RDB format is not Redis's.

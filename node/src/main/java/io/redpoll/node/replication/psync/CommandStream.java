@@ -64,7 +64,6 @@ final class CommandStream implements Runnable {
     private final BacklogLimits backlogLimits = new BacklogLimits(MemoryCeiling.PROCESS);
     private final MonotonicClock clock;
     private final MemoryThrottle memoryThrottle;
-    private final RecordText recordToCommandConverter = new RecordText();
     private final RecordText.Sink backlogSink = new RecordText.Sink() {
         @Override
         public void put(byte[] bytes) {
@@ -76,6 +75,7 @@ final class CommandStream implements Runnable {
             append(address, length);
         }
     };
+    private final CommandTranslator translator = new CommandTranslator(backlogSink);
     private final Thread journalReaderThread;
 
     /// Commands that are not in the journal, until the thread adds them to the stream.
@@ -174,6 +174,7 @@ final class CommandStream implements Runnable {
             return false;
         }
         removeReplica(replica);
+        translator.includeReplica(replica.version());
         joiningReplicas.add(new Joining(replica, startJournalPosition));
         hasNoReplicas = false;
         startJoiningReplicas(convertedJournalPosition);
@@ -194,6 +195,7 @@ final class CommandStream implements Runnable {
         for (var next = piece.next; next != null && offset > piece.endOffset(); next = piece.next) {
             piece = next;
         }
+        translator.includeReplica(replica.version());
         replicas.add(replica);
         hasNoReplicas = false;
         replica.startStreamingAt(new Cursor(piece, (int) (offset - piece.startOffset)));
@@ -374,7 +376,7 @@ final class CommandStream implements Runnable {
                 frameOffset < journalReader.polledBytes() && !isEnded;
                 frameOffset += Frame.totalBytes(address + frameOffset)) {
             startJoiningReplicas(batchJournalPosition + frameOffset);
-            recordToCommandConverter.writeAsCommands(address + frameOffset, backlogSink);
+            translator.writeRecord(address + frameOffset);
             trackLargestRecord(Frame.payloadLength(address + frameOffset));
         }
         convertedJournalPosition = journalReader.endPosition();
@@ -424,7 +426,7 @@ final class CommandStream implements Runnable {
             if (each.startJournalPosition <= reachedJournalPosition) {
                 joiningReplicas.remove(each);
                 replicas.add(each.replica);
-                recordToCommandConverter.resetSelectedDb();
+                translator.resetSelectedDb();
                 each.replica.startStreamingAt(new Cursor(newestBacklogChunk, newestBacklogChunk.bytes.writerIndex()));
             }
         }

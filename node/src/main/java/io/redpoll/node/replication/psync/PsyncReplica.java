@@ -81,6 +81,10 @@ final class PsyncReplica implements Replica {
         return session;
     }
 
+    ReplicaVersion version() {
+        return ReplicaVersion.of(handshakeInfo, psyncReplicas.saver().rdbVersion());
+    }
+
     @Override
     public String host() {
         if (!handshakeInfo.host().isEmpty()) {
