@@ -74,6 +74,7 @@ public final class ServingState {
     }
 
     private final boolean isClusterEnabled;
+    private final LocalWrites localWrites = new LocalWrites();
     private volatile int restrictions;
 
     private volatile IntConsumer restrictionsLiftedListener = lifted -> {};
@@ -132,6 +133,22 @@ public final class ServingState {
 
     public void setMasterGeneration(long generation) {
         masterGeneration = generation;
+    }
+
+    public LocalWrites localWrites() {
+        return localWrites;
+    }
+
+    /// Whether this node is a writable replica that follows a master. Before it becomes the master, it stops
+    /// following and waits for the writes in progress.
+    public boolean acceptsLocalWrites() {
+        return localWrites.isAllowed() && !masterAddress.isEmpty();
+    }
+
+    /// Whether only the master's writes may enter the journal. Unlike [#REPLICA], this is false until the last
+    /// write of a master that steps down has ended, so it does not change during a write.
+    public boolean isJournalReservedForMaster() {
+        return hasRestriction(REPLICA) && masterGeneration == 0 && !isClusterEnabled;
     }
 
     public boolean isClusterEnabled() {

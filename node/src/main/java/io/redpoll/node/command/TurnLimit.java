@@ -32,8 +32,8 @@ public final class TurnLimit {
     /// Saves most calls the lookup.
     private volatile boolean isAnyCommandOverLimit;
 
-    /// Called before a batch of requests, so that a pause of the thread is not mistaken for a slow command on data.
-    /// Deferring the next such command would split its pipeline.
+    /// Called before a batch of requests, so that a pause of the thread is not mistaken for a slow command on
+    /// data. Deferring the next such command would split its pipeline.
     public void beginBatch(long nowNs) {
         if (nowNs - cpuMeterRestartedAtNs >= CPU_METER_RESTART_NS) {
             cpuMeterRestartedAtNs = nowNs;

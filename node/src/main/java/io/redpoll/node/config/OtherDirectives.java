@@ -89,7 +89,6 @@ final class OtherDirectives {
         declareIgnoredByteSize("replica-full-sync-buffer-limit", 0, 0);
         declareIgnoredYesNo("replica-ignore-disk-write-errors", false);
         declareIgnoredYesNo("replica-ignore-maxmemory", true).withAliases("slave-ignore-maxmemory");
-        declareIgnoredYesNo("replica-read-only", true).withAliases("slave-read-only");
         declareIgnoredYesNo("replica-lazy-flush", false).withAliases("slave-lazy-flush");
         declareIgnoredChoice("propagation-error-behavior", "ignore", "ignore", "panic", "panic-on-replicas");
     }

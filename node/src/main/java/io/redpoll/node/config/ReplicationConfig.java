@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 /// @param replicaValidityFactor `cluster-replica-validity-factor`: for how many timeouts the link may have been down
 ///     if the replica is to replace its master; 0 for no limit
 /// @param servesStaleData `replica-serve-stale-data`: whether a replica answers while it has no link to its master
+/// @param isReplicaReadOnly `replica-read-only`: whether a replica refuses the writes of its clients
 /// @param onMasterDataLoss `replica-on-master-data-loss`, our own directive
 /// @param isReplicaAnnounced `replica-announced`: whether sentinels tell clients about this replica
 /// @param announceHost `replica-announce-ip`: empty to use the address of the connection
@@ -35,6 +36,7 @@ public record ReplicationConfig(
         int replicaPriority,
         int replicaValidityFactor,
         boolean servesStaleData,
+        boolean isReplicaReadOnly,
         OnDataLoss onMasterDataLoss,
         boolean isReplicaAnnounced,
         String announceHost,
@@ -63,6 +65,8 @@ public record ReplicationConfig(
             ALL.number("replica-priority", 100, 0, Integer.MAX_VALUE).withAliases("slave-priority");
     static final Setting<Boolean> REPLICA_SERVE_STALE_DATA =
             ALL.yesNo("replica-serve-stale-data", true).withAliases("slave-serve-stale-data");
+    static final Setting<Boolean> REPLICA_READ_ONLY =
+            ALL.yesNo("replica-read-only", true).withAliases("slave-read-only");
     static final Setting<OnDataLoss> REPLICA_ON_MASTER_DATA_LOSS =
             ALL.choice("replica-on-master-data-loss", OnDataLoss.class, OnDataLoss.FOLLOW);
     static final Setting<Boolean> REPLICA_ANNOUNCED = ALL.yesNo("replica-announced", true);
@@ -89,6 +93,7 @@ public record ReplicationConfig(
                 effectiveReplicaPriority(config),
                 config.get(ClusterConfig.CLUSTER_REPLICA_VALIDITY_FACTOR),
                 config.get(REPLICA_SERVE_STALE_DATA),
+                config.get(REPLICA_READ_ONLY),
                 config.get(REPLICA_ON_MASTER_DATA_LOSS),
                 config.get(REPLICA_ANNOUNCED),
                 config.get(REPLICA_ANNOUNCE_IP),

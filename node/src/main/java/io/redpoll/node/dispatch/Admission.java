@@ -26,6 +26,16 @@ public final class Admission {
 
     private Admission() {}
 
+    /// Whether clients may not write at the moment. Unlike [#WRITES_STOPPED_MASK], this considers writable
+    /// replicas.
+    static boolean areClientWritesStopped(ServingState state) {
+        return state.hasRestriction(WRITES_STOPPED_MASK & ~ServingState.REPLICA) || isReadOnlyReplica(state);
+    }
+
+    static boolean isReadOnlyReplica(ServingState state) {
+        return state.hasRestriction(ServingState.REPLICA) && !state.acceptsLocalWrites();
+    }
+
     /// The rules for a client's command that need neither routing nor a lock.
     public static @Nullable CommandException checkClientCommand(Call call, ServingState state) {
         var command = call.command();
@@ -148,8 +158,8 @@ public final class Admission {
     }
 
     /// On a replica outside a cluster: redirects clients that announced CLIENT CAPA redirect, also for reads unless
-    /// they sent READONLY, and refuses writes of other clients. In a cluster, routing redirects clients to the
-    /// master.
+    /// they sent READONLY, and refuses writes of other clients unless it is writable. In a cluster, routing
+    /// redirects clients to the master.
     private static @Nullable CommandException checkOnReplica(Command command, Session session, ServingState state) {
         boolean isRedirected = session.options().followsRedirects()
                 && command.isRead
@@ -163,7 +173,7 @@ public final class Admission {
         var masterAddress = state.masterAddress();
         return session.options().followsRedirects() && !masterAddress.isEmpty()
                 ? CommandException.redirect(masterAddress)
-                : command.isWrite ? CommandException.READ_ONLY : null;
+                : command.isWrite && !state.acceptsLocalWrites() ? CommandException.READ_ONLY : null;
     }
 
     /// Refuses ordinary commands of a RESP2 subscriber, which could not distinguish their replies from messages.
@@ -241,7 +251,7 @@ public final class Admission {
         if (bounds.isReadOnlyCommand()) {
             return CommandException.WRITE_SCRIPT_IN_RO_COMMAND;
         }
-        if ((restrictions & ServingState.REPLICA) != 0) {
+        if (isReadOnlyReplica(state)) {
             return CommandException.SCRIPT_WRITES_ON_REPLICA;
         }
         var refusalError = checkWriteRestrictions(restrictions, true);

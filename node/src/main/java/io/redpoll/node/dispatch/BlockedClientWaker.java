@@ -129,7 +129,8 @@ final class BlockedClientWaker {
     /// Serves the clients that are blocked on ready keys. On entry, this thread holds either the locks of the command
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serveReadyKeys(long nowMs) {
-        mayServeWrites = !servingState.hasRestriction(ServingState.REPLICA | ServingState.LOADING);
+        mayServeWrites =
+                !servingState.hasRestriction(ServingState.LOADING) && !Admission.isReadOnlyReplica(servingState);
         servingStartedAtNs = System.nanoTime();
         retriedClientCount = 0;
         resumeStreamReplyTimer();
@@ -274,7 +275,7 @@ final class BlockedClientWaker {
             }
             return false;
         }
-        mayServeWrites = !servingState.hasRestriction(Admission.WRITES_STOPPED_MASK)
+        mayServeWrites = !Admission.areClientWritesStopped(servingState)
                 && !servingState.slotMap().isFrozen(selectedKey.slot());
         return true;
     }

@@ -704,7 +704,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     private boolean isMemoryShort(Session session) {
         return memoryBackPressure.isMemoryShort()
                 && (session.caller() == Caller.CLIENT || session.isSlotMigration())
-                && !servingState.hasRestriction(ServingState.REPLICA);
+                && !Admission.isReadOnlyReplica(servingState);
     }
 
     /// Runs a handler with the locks held, then records what it changed.

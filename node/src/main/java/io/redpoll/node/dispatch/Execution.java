@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// transaction, a script and a client that was blocked.
 ///
 /// Whatever the command changed is in the journal when [#run] ends, even if the command fails. The exception is a
-/// failure with [very large keys][CommandJournaller#journalKeyContents]. Each thread that runs commands has one
-/// instance.
+/// failure with [very large keys][CommandJournaller#journalKeyContents]. The writes of a replica's own clients are
+/// never journalled. Each thread that runs commands has one instance.
 final class Execution implements KeyChangeListener {
     /// A longer write moves to a worker thread, because its bytes are copied several times.
     private static final int EVENT_LOOP_WRITE_BYTES_MAX = 32 << 20;
@@ -179,7 +179,8 @@ final class Execution implements KeyChangeListener {
         } else {
             access.beginCommand(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
         }
-        access.setReportsChanges(notifier.isAnyObserverActive() || keyWaits.isActive());
+        boolean isLocalWrite = command.isWrite && isLocalWrite();
+        access.setReportsChanges(notifier.isAnyObserverActive() || keyWaits.isActive() || isLocalWrite);
         access.setReadCommand(command.isRead);
         expiredKeyAndFieldNameBytes = 0;
         access.setReadsRemoveExpiredKeys(
@@ -237,9 +238,14 @@ final class Execution implements KeyChangeListener {
         boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL_ERROR && command.hasKeys();
         if (command.isWrite && (access.changeCount() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
             hasNonKeyChange = false;
-            long journalPosition = failure == null || call.isJournalRecordComplete()
-                    ? journaller.journalCall(call, session.db(), slot, requestAddress, requestBytes)
-                    : journalKeysAfterFailure(call, failure, slot);
+            long journalPosition = 0;
+            if (isLocalWrite) {
+                servingState.localWrites().noteWrite();
+            } else {
+                journalPosition = failure == null || call.isJournalRecordComplete()
+                        ? journaller.journalCall(call, session.db(), slot, requestAddress, requestBytes)
+                        : journalKeysAfterFailure(call, failure, slot);
+            }
             if (journalPosition > 0) {
                 session.replyDependencies().noteLastWritePosition(journalPosition);
             }
@@ -252,6 +258,12 @@ final class Execution implements KeyChangeListener {
         } else if (isReplyOverLimit) {
             throw CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT;
         }
+    }
+
+    /// Whether the changes of the running command stay out of the journal, because a client makes them on a
+    /// replica.
+    private boolean isLocalWrite() {
+        return servingState.isJournalReservedForMaster() && runningCall != null && !runningCall.cannotBeRefused();
     }
 
     /// Announces the work of comparing the command's events with patterns.
@@ -338,6 +350,9 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void onChanged(int database, Slice key, Event event) {
+        if (isLocalWrite()) {
+            servingState.localWrites().noteWrittenKey(key);
+        }
         notifier.onWrite(database, key, event);
     }
 
@@ -381,7 +396,11 @@ final class Execution implements KeyChangeListener {
     @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
         expiredKeyAndFieldNameBytes += key.length();
-        journaller.recordRemoval(database, key);
+        if (isLocalWrite()) {
+            servingState.localWrites().noteWrite();
+        } else {
+            journaller.recordRemoval(database, key);
+        }
         notifier.beforeRemoval(database, key, cause);
     }
 
@@ -397,7 +416,11 @@ final class Execution implements KeyChangeListener {
         for (int i = 0; i < fields.count(); i++) {
             expiredKeyAndFieldNameBytes += fields.name(i).length();
         }
-        journaller.recordRemoval(database, key, fields);
+        if (isLocalWrite()) {
+            servingState.localWrites().noteWrite();
+        } else {
+            journaller.recordRemoval(database, key, fields);
+        }
         notifier.beforeFieldExpiry(database, key, fields, areAllFieldsExpired);
     }
 }

@@ -23,7 +23,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// While this node is the master, removes expired keys and evicts keys if memory is short. Each removal is
-/// journalled as a DEL.
+/// journalled as a DEL. On a writable replica, it removes the expired keys that its own clients have written.
 ///
 /// It has its own thread, which checks [ServingState] before each sweep, not during one. So a thread that stops writes
 /// sets the restriction and then calls [#awaitRunningSweep()], just as it takes each slot lock to wait for commands.
@@ -75,6 +75,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.latencyEvents = latencyEvents;
         this.journaller = new CommandJournaller(journal);
         this.expiryThread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::runExpiryLoop);
+        servingState.localWrites().setFirstWriteListener(this::wake);
         servingState.setRestrictionsLiftedListener(liftedRestrictions -> {
             if ((liftedRestrictions & Admission.WRITES_STOPPED_MASK) != 0) {
                 wake();
@@ -170,7 +171,18 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     /// Whether keys may be removed. Also checked under each slot's lock, so that no key disappears after a pause has
     /// begun.
     private boolean mayRemoveKeys() {
-        return (servingState.restrictions() & Admission.WRITES_STOPPED_MASK) == 0;
+        int stoppingRestrictions = servingState.restrictions() & Admission.WRITES_STOPPED_MASK;
+        return stoppingRestrictions == 0
+                || (stoppingRestrictions == ServingState.REPLICA
+                        && servingState.localWrites().hasAny()
+                        && !servingState.masterAddress().isEmpty());
+    }
+
+    /// The master's keys wait for its DEL, because it may have given them more time.
+    @Override
+    public boolean mayExpireInBackground(Slice key) {
+        return !servingState.isJournalReservedForMaster()
+                || servingState.localWrites().mayHaveWritten(key);
     }
 
     /// Evicts keys if memory is above its limit. If nothing can be evicted, the next attempt comes only after a while.
@@ -196,7 +208,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
-        journaller.recordRemoval(database, key);
+        if (!servingState.isJournalReservedForMaster()) {
+            journaller.recordRemoval(database, key);
+        }
         notifier.beforeRemoval(database, key, cause);
         if (cause == Removal.EXPIRED) {
             counters.activelyExpiredKeys.increment();
@@ -205,7 +219,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
-        journaller.recordRemoval(database, key, fields);
+        if (!servingState.isJournalReservedForMaster()) {
+            journaller.recordRemoval(database, key, fields);
+        }
         notifier.beforeFieldExpiry(database, key, fields, all);
         counters.activelyExpiredHashFields.add(fields.count());
     }

@@ -276,6 +276,9 @@ final class Route {
         if ((restrictions & ServingState.REPLICA) == 0) {
             return CommandException.LOADING;
         }
+        if (state.acceptsLocalWrites()) {
+            return (restrictions & ServingState.LOADING) == 0 ? null : CommandException.LOADING;
+        }
         if (!state.isClusterEnabled() || slot == Frame.NO_SLOT) {
             return CommandException.READ_ONLY;
         }

@@ -117,6 +117,9 @@ final class ScriptDispatcher implements ScriptCalls {
         hasMemoryForWrites = hasEnoughMemory;
         startedAtNs = commandTimer.measurementStartNs();
         restrictionsAtStart = isFromMaster() ? 0 : servingState.restrictions();
+        if (servingState.acceptsLocalWrites()) {
+            restrictionsAtStart &= ServingState.STALE_REPLICA; // the others concern the journal
+        }
         writeRefusalError = null;
         writeState.setRelease(Writes.ALLOWED);
         hasWritten = false;
@@ -275,9 +278,10 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
     private void updateWriteRefusalAfterLock() {
-        if (servingState.hasRestriction(ServingState.REPLICA)) {
+        if (Admission.isReadOnlyReplica(servingState)) {
             writeRefusalError = CommandException.READ_ONLY;
-        } else if (servingState.hasRestriction(Admission.WRITES_STOPPED_MASK | ServingState.MASTER_CHANGING)) {
+        } else if (Admission.areClientWritesStopped(servingState)
+                || servingState.hasRestriction(ServingState.MASTER_CHANGING)) {
             writeRefusalError = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }

@@ -147,6 +147,12 @@ public final class Recovery implements AutoCloseable {
             LOG.warning("The append-only file is from before this node has joined its present master");
             aofLoadResult = aofLoadResult.withoutEpochHistory();
         }
+        if (disk.exists(localWritesMarkPath())) {
+            LOG.warning(
+                    "The append-only file may differ from the journal, because clients have written on this replica");
+            servingState.localWrites().noteWrite();
+            missingWrites.onWriteSkippedInLoad();
+        }
         journal.resetTo(aofLoadResult.endPosition(), aofLoadResult.epochHistory());
         outdatedAofEndPosition = aofLoadResult.mayLackRecentWrites() ? aofLoadResult.endPosition() : -1;
         if (aofLoadResult.commandCount() > 0) {
@@ -156,6 +162,30 @@ public final class Recovery implements AutoCloseable {
         return aofLoadResult;
     }
 
+    /// Called before local writes become a part of the append-only file or of the shard's data. With the mark, a
+    /// restart does not take the file for the state of the shard at its position.
+    ///
+    /// @return whether the data has local writes
+    public boolean markAofIfDataHasLocalWrites() throws IOException {
+        boolean hasLocalWrites = servingState.localWrites().hasAny();
+        if (hasLocalWrites && disk.exists(appendOnlyFile.config().aofDirectoryPath())) {
+            disk.replaceAtomically(localWritesMarkPath(), "Clients have written on this replica.\n");
+        }
+        return hasLocalWrites;
+    }
+
+    /// Called after a rewrite of data that has no local writes.
+    void deleteLocalWritesMark() throws IOException {
+        if (disk.exists(localWritesMarkPath())) {
+            disk.delete(localWritesMarkPath());
+        }
+    }
+
+    private Path localWritesMarkPath() {
+        var config = appendOnlyFile.config();
+        return config.aofDirectoryPath().resolve(config.aofFileName() + ".local-writes");
+    }
+
     /// The position in the RDB file that was loaded, also as the base of a log; null unless this node has saved it.
     public @Nullable SavedPosition loadedRdbPosition() {
         return rdbPositions.loadedPositionIfOwn();
@@ -163,10 +193,12 @@ public final class Recovery implements AutoCloseable {
 
     /// The current journal position, to be saved in an RDB file. Called while a snapshot begins.
     ///
-    /// @return empty if the journal does not record every change, or if a write is missing from the data
+    /// @return empty if the journal does not record every change, or if a write is missing or local
     public Optional<SavedPosition> positionToSave() {
         boolean isPositionKnown = journal.isRecording() || rdbPositions.isDataStillThatOfLoadedRdb();
-        return isPositionKnown && !missingWrites.areWritesMissing()
+        return isPositionKnown
+                        && !missingWrites.areWritesMissing()
+                        && !servingState.localWrites().hasAny()
                 ? Optional.of(rdbPositions.currentPosition())
                 : Optional.empty();
     }

@@ -281,6 +281,7 @@ public final class Rewriter implements AutoCloseable {
         }
         var checksummingWriter = new RdbFileWriter.Checksum(
                 rewrite.usesRdbFormat() && snapshotConfig.get().usesChecksums());
+        boolean hasLocalWrites;
         try {
             boolean isComplete = snapshotStarter.writeSnapshot(
                     snapshot,
@@ -297,6 +298,7 @@ public final class Rewriter implements AutoCloseable {
             if (rewrite.usesRdbFormat()) {
                 checksummingWriter.writeChecksum(rewrite.baseFileChannel());
             }
+            hasLocalWrites = recovery.markAofIfDataHasLocalWrites();
             rewrite.commit();
             LOG.info(String.format(
                     Locale.ROOT,
@@ -310,6 +312,9 @@ public final class Rewriter implements AutoCloseable {
         } finally {
             currentSnapshot = null;
             encoder.close();
+        }
+        if (!hasLocalWrites && !isMandatoryRewritePending) {
+            recovery.deleteLocalWritesMark();
         }
     }
 

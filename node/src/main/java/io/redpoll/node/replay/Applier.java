@@ -38,6 +38,7 @@ import io.redpoll.proto.resp.RespWriter;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Replays journal records: at startup from the append-only file, and on a replica from its master.
@@ -78,6 +79,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript replayedScript;
     private boolean defersInvalidations;
+    private Predicate<String> skipsFailedCommand = _ -> false;
 
     /// Set while a slow record holds locks.
     private LongCommands.@Nullable Running ongoingLongCommand;
@@ -136,6 +138,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             requests.clearAndShrinkIfLarge();
         }
         keyspace.afterReplicatedWrite();
+    }
+
+    /// Lets commands of records fail, as they can on data that the master does not have.
+    ///
+    /// @param condition gets the name and the error of such a command, and returns whether to skip it
+    public void skipFailedCommandsIf(Predicate<String> condition) {
+        skipsFailedCommand = condition;
     }
 
     /// Lets records share their invalidations for clients in broadcast mode, as the commands of a client's
@@ -450,7 +459,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 onCommandFailure.accept(command.name + ": " + e.getMessage());
                 return;
             }
-            throw new IllegalStateException("a record's '" + command.name + "' fails: " + e.getMessage(), e);
+            if (!skipsFailedCommand.test(command.name + ": " + e.getMessage())) {
+                throw new IllegalStateException("a record's '" + command.name + "' fails: " + e.getMessage(), e);
+            }
         } finally {
             notifier.reportChangedKeys();
             session.reply().clear();

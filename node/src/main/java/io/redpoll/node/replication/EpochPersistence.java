@@ -30,7 +30,8 @@ public final class EpochPersistence {
         snapshotStarter.runExcludingSnapshotStart(journalChange::run);
     }
 
-    /// Accepts the loss of missing writes, and requests a rewrite if the file does not match the new epoch.
+    /// Makes the data that of the shard, although writes are missing or local, and requests a rewrite if the file
+    /// does not match the new epoch.
     void onEpochBegun() {
         boolean isFirstEpoch =
                 localDataset.journal().epochHistory().epochStarts().size() == 1; // a master's history brings a new base
@@ -39,7 +40,9 @@ public final class EpochPersistence {
                 && localDataset.recovery().appendOnlyFile().isEnabled()) {
             aofRewriter.requestMandatoryRewrite();
         }
-        if (localDataset.recovery().missingWrites().areWritesMissing()) {
+        var localWrites = localDataset.servingState().localWrites();
+        if (localDataset.recovery().missingWrites().areWritesMissing() || localWrites.hasAny()) {
+            localWrites.clear();
             localDataset
                     .recovery()
                     .missingWrites()

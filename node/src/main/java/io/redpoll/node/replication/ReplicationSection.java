@@ -77,7 +77,7 @@ final class ReplicationSection implements InfoSection {
             writeMasterLinkFields(link, to);
         }
         to.addField("slave_priority", config.replicaPriority());
-        to.addField("slave_read_only", 1);
+        to.addField("slave_read_only", config.isReplicaReadOnly());
         to.addField("replica_announced", config.isReplicaAnnounced());
     }
 

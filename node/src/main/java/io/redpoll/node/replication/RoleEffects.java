@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// CLIENT KILL for the same reason.
 final class RoleEffects implements ShardRole.Effects {
     private static final String MISSING_WRITE_REASON = "the new master lacks a write that its replicas may have";
+    private static final String LOCAL_WRITES_REASON = "the new master has local writes that its replicas lack";
 
     private final MasterState masterState;
     private final NodeIdentity identity;
@@ -112,6 +113,8 @@ final class RoleEffects implements ShardRole.Effects {
     public boolean hasCompleteCopy() {
         return masterLinks.hasCompleteCopy()
                 && !lostWritesCheck.isStillEmpty()
+                && !(replyGates.strictConfig().isStrict()
+                        && localDataset.servingState().localWrites().hasAny())
                 && !localDataset.servingState().hasRestriction(ServingState.SHUTTING_DOWN);
     }
 
@@ -158,11 +161,22 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public void beforeEpochBegins(long epoch) throws IOException {
         localDataset.recovery().missingWrites().requireFitToBecomeMaster();
-        if (localDataset.recovery().missingWrites().areWritesMissing()) {
-            psyncReplicas.endStream(MISSING_WRITE_REASON);
-            replicas.disconnectAll(MISSING_WRITE_REASON);
+        var localWrites = localDataset.servingState().localWrites();
+        if (localWrites.wasEverAllowed()) {
+            writeBarrier.awaitRunningWrites();
+        }
+        if (localWrites.hasAny()) {
+            localDataset.recovery().markAofIfDataHasLocalWrites();
+            disconnectAllReplicas(LOCAL_WRITES_REASON);
+        } else if (localDataset.recovery().missingWrites().areWritesMissing()) {
+            disconnectAllReplicas(MISSING_WRITE_REASON);
         }
         standaloneRole.saveRole(epoch, null);
+    }
+
+    private void disconnectAllReplicas(String reason) {
+        psyncReplicas.endStream(reason);
+        replicas.disconnectAll(reason);
     }
 
     @Override
@@ -216,6 +230,7 @@ final class RoleEffects implements ShardRole.Effects {
         masterLinks.stopCurrentLink();
         standaloneRole.saveRole(masterState.epoch(), newMaster);
         localDataset.servingState().addRestrictions(ServingState.REPLICA);
+        servingChecks.updateLocalWritesPermission();
         localDataset.servingState().setMasterAddress(newMaster.host() + ":" + newMaster.port());
         var newLink = masterLinks.createAndSetCurrentLink(newMaster);
         servingChecks.updateStaleReplicaRestriction();

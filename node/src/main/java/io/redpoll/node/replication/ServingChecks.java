@@ -9,11 +9,14 @@ import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.FeedReceiver;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.logging.Logger;
 
 /// Checks ten times a second whether this node may serve clients: a master refuses writes if too few replicas keep up,
 /// a replica refuses reads if its data is old and `replica-serve-stale-data` is off, or if its master has other
 /// data. Safe for any thread.
 final class ServingChecks {
+    private static final Logger LOG = Logger.getLogger(ServingChecks.class.getName());
+
     /// The default of `min-replicas-max-lag`.
     private static final int DEFAULT_LAG_SECONDS_MAX = 10;
 
@@ -50,6 +53,8 @@ final class ServingChecks {
 
     /// The last time that enough of these replicas were also voters.
     private volatile long lastHadEnoughVotersNs;
+
+    private boolean isWritableSettingIgnored;
 
     ServingChecks(
             CurrentRole currentRole,
@@ -90,6 +95,19 @@ final class ServingChecks {
         updateMinReplicasRestriction();
         updateQuorumRestriction();
         updateStaleReplicaRestriction();
+        updateLocalWritesPermission();
+    }
+
+    /// In strict mode, a local write could replace an acknowledged one on the replica that is elected next.
+    synchronized void updateLocalWritesPermission() {
+        boolean isRequested = !config.get().isReplicaReadOnly();
+        boolean isImpossible = localDataset.servingState().isClusterEnabled()
+                || replyGates.strictConfig().isStrict();
+        localDataset.servingState().localWrites().setAllowed(isRequested && !isImpossible);
+        if (isRequested && isImpossible && !isWritableSettingIgnored) {
+            LOG.warning("replica-read-only no has no effect in a cluster or in strict mode: replicas refuse writes");
+        }
+        isWritableSettingIgnored = isRequested && isImpossible;
     }
 
     void updateStaleReplicaRestriction() {

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 
 /// How long the requests of one client run before the event loop serves its other clients. Owned by that loop.
 ///
-/// Redis runs all requests of one read without a break, and clients rely on that. So a small pipeline may exceed the
-/// slice, until it has used as much CPU time as a transaction may. A pause of the thread then does not split it.
+/// Redis runs all requests of one read without a break, and clients rely on that. So a small pipeline may exceed
+/// the slice, until it has used as much CPU time as a transaction may. A pause of the thread then does not split
+/// it.
 final class TimeSlice {
     private static final long DURATION_NS = TimeUnit.MICROSECONDS.toNanos(250);
 

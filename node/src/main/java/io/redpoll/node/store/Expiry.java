@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// A bound may be too early after a key was deleted or persisted; the next call finds nothing and corrects it.
 final class Expiry {
-    private static final long NO_ROOM_RETRY_MS = 1_000;
+    private static final long POSTPONEMENT_MS = 1_000;
     private static final long LOCK_WAIT_NS = 10_000;
 
     /// The most fields that one call removes from a slot.
@@ -136,8 +136,8 @@ final class Expiry {
             if (recordAddress == 0) {
                 continue;
             }
-            if (KeyRecord.isExpired(recordAddress, nowMs) && !RecordAccess.hasRoomToRemove(recordAddress)) {
-                earliest = Math.min(earliest, nowMs + NO_ROOM_RETRY_MS);
+            if (mustPostponeExpiry(recordAddress)) {
+                earliest = Math.min(earliest, nowMs + POSTPONEMENT_MS);
                 continue;
             }
             if (workBudgetLeft > 0 && KeyRecord.isExpired(recordAddress, nowMs)) {
@@ -168,6 +168,15 @@ final class Expiry {
             table.locateEntry(slot, table.segmentAt(slot, position), entriesWithExpiringFields[i]);
             removeExpiredFields(Segment.record(entriesWithExpiringFields[i]));
         }
+    }
+
+    private boolean mustPostponeExpiry(long recordAddress) {
+        if (KeyRecord.isExpired(recordAddress, nowMs)) {
+            return !RecordAccess.hasRoomToRemove(recordAddress) || !access.mayExpireInBackground(recordAddress);
+        }
+        return KeyRecord.encoding(recordAddress) == Encoding.TABLE_WITH_EXPIRY
+                && FieldTimes.earliest(KeyRecord.valueAddress(recordAddress)) <= nowMs
+                && !access.mayExpireInBackground(recordAddress);
     }
 
     /// Removes expired fields of the found hash, up to the limit of this call.

@@ -53,6 +53,11 @@ public interface KeyChangeListener {
         return false;
     }
 
+    /// Whether background expiry may remove this key or its fields. If not, it asks again a second later.
+    default boolean mayExpireInBackground(Slice key) {
+        return true;
+    }
+
     /// While this is true, reads change nothing, because no memory is reserved for what they add to the journal.
     default boolean mustReadsAvoidChanges() {
         return false;

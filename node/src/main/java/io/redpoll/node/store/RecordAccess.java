@@ -382,6 +382,11 @@ public abstract class RecordAccess {
         return listener.needsBackPressure();
     }
 
+    /// See [KeyChangeListener#mayExpireInBackground(Slice)].
+    boolean mayExpireInBackground(long recordAddress) {
+        return listener.mayExpireInBackground(KeyRecord.key(recordAddress, removedKeyView));
+    }
+
     /// Called before many expired keys or fields are removed or looked at.
     void beforeSlowExpiryWork() {
         listener.beforeSlowExpiryWork();

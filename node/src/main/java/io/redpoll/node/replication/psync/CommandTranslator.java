@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class CommandTranslator {
-    // A replica skips a command that it does not know, and with it the whole transaction. But Redis does not tell its
-    // version, and replicas of different versions share one stream. So a newer command is replaced by older ones only
-    // if that is exact on every version. Otherwise it is wrapped in a script, a `Fallback`, and each replica decides
-    // for itself. Translating here, not in the commands, keeps the journal short and also serves the Redis replicas of
-    // a replica.
+    // A replica skips a command that it does not know, and with it the whole transaction. But Redis does not tell
+    // its version, and replicas of different versions share one stream. So a newer command is replaced by older
+    // ones only if that is exact on every version. Otherwise it is wrapped in a script, a `Fallback`, and each
+    // replica decides for itself. Translating here, not in the commands, keeps the journal short and also serves
+    // the Redis replicas of a replica.
 
     /// The commands of Redis 7.0 that the journal can have. Any other one is translated, or causes a warning.
     private static final ImmutableSet<String> REDIS_7_0_COMMANDS =

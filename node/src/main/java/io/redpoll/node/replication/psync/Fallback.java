@@ -10,7 +10,8 @@ import java.util.stream.Collectors;
 
 /// A script that runs a command if the replica knows it, and otherwise gets the same effect with older commands.
 ///
-/// Its arguments are the name of a command that shows whether the replica is new enough, and then the command to run.
+/// Its arguments are the name of a command that shows whether the replica is new enough, and then the command to
+/// run.
 enum Fallback {
     SKIP(),
     SKIP_AND_LOG("skip-and-log"),

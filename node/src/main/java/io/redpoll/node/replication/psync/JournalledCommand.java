@@ -6,7 +6,8 @@ import io.redpoll.platform.bytes.Slice;
 
 /// A command in a record of the journal, which is known to be valid RESP.
 ///
-/// It takes no memory for its words, of which there may be millions. So reading them is fast only in ascending order.
+/// It takes no memory for its words, of which there may be millions. So reading them is fast only in ascending
+/// order.
 final class JournalledCommand {
     private static final int NAME_BYTES_MAX = 64;
 

@@ -29,8 +29,8 @@ enum ReplicaVersion {
         this.payloadTypeMax = payloadTypeMax;
     }
 
-    /// Infers the version from the handshake, in which Redis does not name it, and from the format that the replica
-    /// must be able to load.
+    /// Infers the version from the handshake, in which Redis does not name it, and from the format that the
+    /// replica must be able to load.
     static ReplicaVersion of(ReplicaIntroduction handshake, RdbVersion rdbVersion) {
         if (handshake.wantsEarlyFullResyncReply()) {
             return REDPOLL;

@@ -2,8 +2,8 @@ package io.redpoll.node.replication.psync;
 
 import io.redpoll.platform.bytes.Slice;
 
-/// Writes the commands on streams of Redis 8.2 for older replicas. That version has added the policies KEEPREF, DELREF
-/// and ACKED for the entries that consumer groups refer to.
+/// Writes the commands on streams of Redis 8.2 for older replicas. That version has added the policies KEEPREF,
+/// DELREF and ACKED for the entries that consumer groups refer to.
 record StreamTranslation(CommandOutput out) {
     private static final int IDS_PER_SCRIPT_MAX = 1_000;
     private static final String KEEPREF = "KEEPREF";

@@ -161,6 +161,7 @@ public final class DataReplacement {
                 replaceLibrariesTask.run();
                 resetJournal.run();
                 localDataset.recovery().missingWrites().clear();
+                localDataset.servingState().localWrites().clear();
                 begunRewrite[0] = beginRewrite();
             });
             keyspaceObservers.reportDataReplaced();

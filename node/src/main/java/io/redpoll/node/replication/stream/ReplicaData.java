@@ -15,10 +15,13 @@ import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.Welcome;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Changes this node's data as a [FeedReceiver] decides. Used by the event loop of one [GrpcLink].
 public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(ReplicaData.class.getName());
     private static final long DISK_CONGESTION_POLL_NS = 1_000_000;
 
     private final LocalData localDataset;
@@ -31,6 +34,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private final MemoryThrottle memoryThrottle;
     private final RecordCheck recordValidator;
     private @Nullable Applier applier;
+    private long skippedCommandCount;
 
     /// When the last broadcast has ended, and how long it has taken.
     private long lastInvalidationEndedAtNs;
@@ -170,6 +174,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
             if (applier == null) {
                 applier = appliers.forJournal(localDataset.keyspace());
                 applier.deferInvalidations();
+                applier.skipFailedCommandsIf(this::excuseFailureByLocalWrites);
             }
             for (long frameAddress = address;
                     frameAddress < address + length;
@@ -186,6 +191,20 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
             localDataset.recovery().missingWrites().onApplyFailed();
             throw new IllegalStateException(e);
         }
+    }
+
+    /// Whether local writes may have made a command of the master fail. Logs ever fewer of these failures.
+    private boolean excuseFailureByLocalWrites(String failure) {
+        if (!localDataset.servingState().localWrites().hasAny()) {
+            return false;
+        }
+        if (Long.bitCount(++skippedCommandCount) == 1) {
+            LOG.log(
+                    Level.WARNING,
+                    "Skipped a command of the master that fails after writes on this replica ({0} so far): {1}",
+                    new Object[] {Long.toString(skippedCommandCount), failure});
+        }
+        return true;
     }
 
     /// Sends the broadcasts of the applied writes to tracking clients, unless that would take more than half of this
