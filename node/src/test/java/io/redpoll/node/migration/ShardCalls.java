@@ -3,6 +3,7 @@ package io.redpoll.node.migration;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.LeadRequest;
@@ -12,13 +13,13 @@ import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
 
 /// Calls of a sentinel to a node, for tests that take the role of the sentinels.
-final class ShardCalls {
+public final class ShardCalls {
     private static final String COORDINATOR = "test";
 
     private ShardCalls() {}
 
     /// Makes the node the master of its shard in epoch 1.
-    static void promote(ManagedChannel node, ClusterMap map) {
+    public static void promote(Channel node, ClusterMap map) {
         var shard = ShardGrpc.newBlockingStub(node);
         var nodeId = shard.status(StatusRequest.getDefaultInstance()).getNodeId();
         var own = map.getShardsList().stream()
@@ -48,7 +49,7 @@ final class ShardCalls {
     }
 
     /// A node with a slow disk answers before it has applied the map.
-    private static void awaitInUse(ManagedChannel node, ClusterMap map) {
+    private static void awaitInUse(Channel node, ClusterMap map) {
         var request = StatusRequest.newBuilder().setWithMap(true).build();
         Await.until(
                 "the node uses the map",

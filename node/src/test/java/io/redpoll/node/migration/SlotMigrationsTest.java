@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.command.BackgroundWork;
+import io.redpoll.node.config.EffectOf;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.TransferSlots.Step;
@@ -222,6 +223,7 @@ class SlotMigrationsTest {
     }
 
     @Test
+    @EffectOf("cluster-slot-migration-write-pause-timeout")
     void sourceServesTheSlotsAgainIfTheTargetHangsAtTheEnd() throws IOException {
         cluster.holdProposals(Proposal::hasAssign);
         migrate("");

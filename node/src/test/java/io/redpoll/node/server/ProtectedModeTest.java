@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.node.config.EffectOf;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 /// The node treats a client that does not connect from a loopback address as being on another machine.
 class ProtectedModeTest {
     @Test
+    @EffectOf("protected-mode")
     void remoteClientsAreRejected() throws IOException {
         var outside = outsideAddress();
         assumeTrue(outside.isPresent(), "this machine has loopback only");

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// The machine's disk, on which some operations on the increments of the append-only file can be blocked for a while.
@@ -19,6 +20,16 @@ public final class StallingDisk implements AutoCloseable {
     private final Condition changed = lock.newCondition();
     private Set<String> stalled = Set.of();
     private int waiting;
+    private final Predicate<String> isStallable;
+
+    public StallingDisk() {
+        this(name -> name.contains(".incr."));
+    }
+
+    /// @param isStallable selects other files than the increments, by their names
+    public StallingDisk(Predicate<String> isStallable) {
+        this.isStallable = isStallable;
+    }
 
     /// A node with an append-only file on this disk.
     public Node node(Path directory, String... directives) throws IOException {
@@ -39,7 +50,7 @@ public final class StallingDisk implements AutoCloseable {
     }
 
     /// Returns when an operation is blocked.
-    void awaitStalled() throws InterruptedException {
+    public void awaitStalled() throws InterruptedException {
         lock.lock();
         try {
             while (waiting == 0) {
@@ -74,9 +85,9 @@ public final class StallingDisk implements AutoCloseable {
         return (Disk) Proxy.newProxyInstance(
                 Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (proxy, method, arguments) -> {
                     var result = call(system, method, arguments);
-                    boolean isIncrement = method.getName().equals("openForAppend")
-                            && ((Path) arguments[0]).toString().contains(".incr.");
-                    return isIncrement ? file((Disk.DiskFile) result) : result;
+                    boolean mayStall = method.getName().equals("openForAppend")
+                            && isStallable.test(String.valueOf(((Path) arguments[0]).getFileName()));
+                    return mayStall ? file((Disk.DiskFile) result) : result;
                 });
     }
 
