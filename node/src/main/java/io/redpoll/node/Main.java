@@ -102,6 +102,7 @@ public final class Main {
             RedisLogFormatter.setLogLevel(next.logLevel().lowestJavaLevel());
             RedisLogFormatter.replaceFormatter(newLogFormatter(currentRoleLetter, next));
         });
+        ProcessConfig.applySourceAddress(config);
         logStart(config);
         char initialRoleLetter =
                 startsAsReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;

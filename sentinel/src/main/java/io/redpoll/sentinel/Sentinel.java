@@ -92,6 +92,7 @@ public final class Sentinel implements AutoCloseable {
             throw new IOException(failure.getMessage(), failure);
         }
         log.configure(config.directives().config().subscribe(ProcessConfig::of, log::configure));
+        ProcessConfig.applySourceAddress(config.directives().config());
         var events = new Events(log);
         monitoringPort = openMonitoringPort(config.metricsConfig(), eventLoopWatchdog, log);
         var sentinelId = Identity.loadOrCreate(config.directory(), config.sentinelId());

@@ -17,10 +17,6 @@ public record ArrayConfig(int sliceSize, int sparseElementsMax) {
     static final Setting<Integer> SPARSE_KMAX =
             ALL.number("array-sparse-kmax", DEFAULTS.sparseElementsMax, 0, SPARSE_ELEMENTS_LIMIT);
 
-    static {
-        ALL.number("array-sparse-kmin", 5, 0, SPARSE_ELEMENTS_LIMIT).withoutEffect();
-    }
-
     /// The settings as they are now.
     public static ArrayConfig of(Config config) {
         return new ArrayConfig(config.get(SLICE_SIZE), config.get(SPARSE_KMAX));

@@ -45,6 +45,7 @@ final class OtherDirectives {
         declareIgnoredNumber("active-defrag-max-scan-fields", 1000, 1, INT_MAX);
         declareIgnoredNumber("active-expire-effort", 1, 1, 10);
         declareIgnoredYesNo("activerehashing", true);
+        declareIgnoredNumber("array-sparse-kmin", 5, 0, 256);
         declareIgnoredText("hash-seed", "").immutable();
         declareIgnoredYesNo("jemalloc-bg-thread", true);
         // These slow down operations, so that Redis's tests can observe them.
@@ -126,7 +127,6 @@ final class OtherDirectives {
                 .withAliases("aof_rewrite_cpulist")
                 .immutable();
         declareIgnoredText("bgsave-cpulist", "").withAliases("bgsave_cpulist").immutable();
-        declareIgnoredText("bind-source-addr", "");
         declareIgnoredText("bio-cpulist", "").withAliases("bio_cpulist").immutable();
         declareIgnoredYesNo("crash-log-enabled", true);
         declareIgnoredYesNo("crash-memcheck-enabled", true);

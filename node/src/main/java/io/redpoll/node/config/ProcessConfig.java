@@ -1,7 +1,9 @@
 package io.redpoll.node.config;
 
 import io.redpoll.node.metrics.RedisLogFormatter;
+import io.redpoll.platform.net.SourceAddress;
 import io.redpoll.platform.process.Syslog;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,8 @@ public record ProcessConfig(
     static final Setting<Syslog.Facility> SYSLOG_FACILITY = ALL.choice(
                     "syslog-facility", Syslog.Facility.class, Syslog.Facility.LOCAL0)
             .immutable();
+    static final Setting<String> BIND_SOURCE_ADDR =
+            ALL.add("bind-source-addr", SettingType.of(ProcessConfig::parseSourceAddress, address -> address), "");
     static final Setting<String> PIDFILE = ALL.text("pidfile", "").immutable();
     static final Setting<Integer> SHUTDOWN_TIMEOUT = ALL.number("shutdown-timeout", 10, 0, Integer.MAX_VALUE);
     static final Setting<ShutdownFlags> SHUTDOWN_ON_SIGTERM =
@@ -68,6 +72,22 @@ public record ProcessConfig(
                 config.get(SHUTDOWN_TIMEOUT),
                 config.get(SHUTDOWN_ON_SIGTERM),
                 config.get(SHUTDOWN_ON_SIGINT));
+    }
+
+    /// Applies `bind-source-addr` to the whole process, now and at each change.
+    public static void applySourceAddress(Config config) {
+        SourceAddress.set(config.subscribe(now -> now.get(BIND_SOURCE_ADDR), SourceAddress::set));
+    }
+
+    private static String parseSourceAddress(String word) throws ConfigException {
+        try {
+            if (!word.isEmpty()) {
+                var _ = InetAddress.ofLiteral(word);
+            }
+            return word;
+        } catch (IllegalArgumentException notAnAddress) {
+            throw new ConfigException("argument must be an IP address");
+        }
     }
 
     /// Opens the syslog; null unless `syslog-enabled` is on.

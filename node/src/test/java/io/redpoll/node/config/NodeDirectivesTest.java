@@ -60,7 +60,7 @@ class NodeDirectivesTest {
 
     /// Each directive is tested with the default value that these servers write into their own files.
     @ParameterizedTest
-    @ValueSource(strings = {"redis-8.6", "valkey-9.1"})
+    @ValueSource(strings = {"redis-8.8", "valkey-9.1"})
     void everyDirectiveOfTheNewestServersIsAccepted(String server) throws Exception {
         for (var line : recorded(server)) {
             var name = line.substring(0, line.indexOf('\t'));

@@ -11,8 +11,11 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,6 +103,24 @@ class ProcessDirectivesTest {
         assertEquals(999, oomScore());
         client.ask("REPLICAOF 127.0.0.1 " + Ports.take());
         Await.until("the replica has its score", () -> oomScore() == 1000);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    @EffectOf("bind-source-addr")
+    void connectionsComeFromTheSourceAddress() throws IOException {
+        set("bind-source-addr 127.0.0.7");
+        client.ask("SET k v");
+        // MIGRATE uses a blocking socket, and REPLICAOF one of Netty.
+        for (var command : List.of("MIGRATE 127.0.0.1 %d k 0 100", "REPLICAOF 127.0.0.1 %d")) {
+            try (var server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+                server.setSoTimeout(20_000);
+                client.send(command.formatted(server.getLocalPort()));
+                try (var connection = server.accept()) {
+                    assertEquals("127.0.0.7", connection.getInetAddress().getHostAddress(), command);
+                }
+            }
+        }
     }
 
     private int oomScore() throws IOException {

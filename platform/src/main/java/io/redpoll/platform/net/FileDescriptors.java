@@ -35,6 +35,7 @@ public final class FileDescriptors {
         }
         socket.config().setOption(ChannelOption.SO_LINGER, 0);
         SocketEviction.watchOutgoing(socket);
+        SourceAddress.applyTo(socket);
         return socket;
     }
 }

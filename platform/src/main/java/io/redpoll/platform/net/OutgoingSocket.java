@@ -47,6 +47,10 @@ public final class OutgoingSocket extends Socket {
     @Override
     public void connect(SocketAddress address, int timeoutMs) throws IOException {
         setSoLinger(true, 0);
+        var source = SourceAddress.forConnectionTo(address);
+        if (source != null) {
+            bind(source);
+        }
         super.connect(address, timeoutMs);
     }
 
