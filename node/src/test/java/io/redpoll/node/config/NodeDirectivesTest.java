@@ -518,7 +518,7 @@ class NodeDirectivesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"KEA,AKE", "gK,gK", "xEg,gxE", "g$lshzxetd,A", "Amn,Anm", "'',''"})
+    @CsvSource({"KEA,AKE", "gK,gK", "xEg,gxE", "g$lshzxetda,A", "Amn,Anm", "'',''"})
     void classesOfEventsAreShownInAFixedOrder(String written, String shown) throws Exception {
         assertEquals(
                 shown,

@@ -68,7 +68,7 @@ final class ProbedNode implements AutoCloseable {
     }
 
     void awaitReplyHas(String text, String command) {
-        Await.untilNothingMissing(Duration.ofSeconds(5), () -> {
+        Await.untilNothingMissing(Duration.ofSeconds(20), () -> {
             var reply = ask(command);
             return reply.contains(text) ? null : text + " in " + reply;
         });

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.node.config.EffectOf;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The values in replies about the server, which the comparison with real servers cannot check.
 class ServerDialectsTest {
     @Test
+    @EffectOf("extended-redis-compatibility")
     void extendedRedisCompatibilityMakesValkeyCallItselfRedis() throws IOException {
         try (var node = TestServers.start("--dialect", "valkey");
                 var client = new RespClient(node.port())) {
