@@ -238,6 +238,7 @@ final class StreamDelivery {
         var reply = call.reply();
         int replyStartIndex = reply.size();
         int repliedCount = 0;
+        boolean isAnyRedelivered = false;
         var pending =
                 stream.groups().pendingFrom(readingConsumer, afterId.equals(StreamId.MAX) ? afterId : afterId.next());
         while (!afterId.equals(StreamId.MAX)
@@ -249,6 +250,7 @@ final class StreamDelivery {
                 StreamIds.replyEntry(reply, entry);
                 stream.groups().recordRedelivery(group, pending, nowMs);
                 journalClaim(pending.idText(), nowMs, pending.deliveryCount());
+                isAnyRedelivered = true;
             } else {
                 reply.array(2);
                 reply.bulk(pending.idText());
@@ -257,6 +259,9 @@ final class StreamDelivery {
             repliedCount++;
         }
         reply.insertArrayHeader(replyStartIndex, repliedCount);
+        if (isAnyRedelivered) {
+            journalActiveTimeUnlessEqualTo(nowMs);
+        }
         markStreamChanged();
     }
 
@@ -281,6 +286,26 @@ final class StreamDelivery {
         journalRecord.bulk(key);
         journalRecord.bulk(group.name());
         journalRecord.bulk(consumerName);
+    }
+
+    /// A replay takes the delivery time of the last claim as the time at which the consumer was active. This
+    /// journals a correction if that would be wrong: XCLAIM without ids, with the times when it was seen and
+    /// active.
+    void journalActiveTimeUnlessEqualTo(long deliveredMs) {
+        long activeMs = findOrCreateConsumer().activeTimeMs();
+        if (activeMs == deliveredMs) {
+            return;
+        }
+        var journalRecord = call.journalAs(9);
+        journalRecord.bulk(JournalKeywords.XCLAIM);
+        journalRecord.bulk(key);
+        journalRecord.bulk(group.name());
+        journalRecord.bulk(consumerName);
+        journalRecord.bulk(0);
+        journalRecord.bulk("TIME");
+        journalRecord.bulk(nowMs);
+        journalRecord.bulk("TIME");
+        journalRecord.bulk(activeMs);
     }
 
     /// Journals how far the group has read.

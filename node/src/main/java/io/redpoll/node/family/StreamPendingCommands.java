@@ -172,13 +172,17 @@ public final class StreamPendingCommands implements Family {
         call.expectWork(claimOptions.ids.length * stream.workStepsPerEntryReply());
         StreamDelivery.requireMemoryForConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
-        delivery.reserveForClaims(claimOptions.ids.length + 2L); // also for the consumer and its record
+        delivery.reserveForClaims(claimOptions.ids.length + 3L); // also for the consumer and its records
         boolean advancesLastDeliveredId = claimOptions.lastId.isAfter(group.lastDeliveredId());
         if (advancesLastDeliveredId) {
             stream.groups().setReadPosition(group, claimOptions.lastId, group.entriesRead());
         }
         if (claimOptions.isFromSnapshot) {
             restorePendingEntries(call, group, delivery, claimOptions);
+            return;
+        }
+        if (claimOptions.hasConsumerTimes()) {
+            restoreConsumerTimes(call, delivery, claimOptions);
             return;
         }
         delivery.ensureConsumerExists();
@@ -194,6 +198,9 @@ public final class StreamPendingCommands implements Family {
             }
         }
         call.reply().insertArrayHeader(replyStartIndex, repliedCount);
+        if (repliedCount > 0) {
+            delivery.journalActiveTimeUnlessEqualTo(claimOptions.deliveryTimeMs);
+        }
         if (advancesLastDeliveredId && call.journalledCommandCount() == journalledCountBefore) {
             delivery.journalLastDeliveredId();
         }
@@ -210,6 +217,13 @@ public final class StreamPendingCommands implements Family {
                     .groups()
                     .recordDelivery(group, consumer, id.ms(), id.seq(), options.deliveryTimeMs, options.retryCount);
         }
+        call.reply().array(0);
+        delivery.markStreamChanged();
+    }
+
+    /// Like [#restorePendingEntries], for when the consumer was last seen and last active.
+    private static void restoreConsumerTimes(Call call, StreamDelivery delivery, Claim options) {
+        call.streams().groups().setTimes(delivery.findOrCreateConsumer(), options.previousTimeMs, options.lastTimeMs);
         call.reply().array(0);
         delivery.markStreamChanged();
     }
@@ -257,7 +271,7 @@ public final class StreamPendingCommands implements Family {
             long deliveryCount,
             boolean repliesIdsOnly) {
         var consumer = delivery.findOrCreateConsumer();
-        consumer.setActiveTimeMs(stream.nowMs());
+        consumer.setActiveTimeMs(call.isReplicatedOrReplayed() ? deliveredMs : stream.nowMs());
         stream.groups().recordDelivery(group, consumer, id.ms(), id.seq(), deliveredMs, deliveryCount);
         if (repliesIdsOnly) {
             call.reply().bulk(stream.idText(id));
@@ -293,6 +307,12 @@ public final class StreamPendingCommands implements Family {
         /// Whether a node has written FORCE twice: the entry becomes pending even if the stream does not have it.
         private boolean isFromSnapshot;
 
+        /// How often a node has written TIME, and the last two values.
+        private int journalledTimeCount;
+
+        private long previousTimeMs;
+        private long lastTimeMs;
+
         private boolean repliesIdsOnly;
         private StreamId lastId = StreamId.MIN;
 
@@ -318,6 +338,9 @@ public final class StreamPendingCommands implements Family {
                     deliveryTimeMs = nowMs - parseOptionValue(options.value(), "IDLE option");
                 } else if (options.is("TIME") && options.hasArgumentsLeft(1)) {
                     deliveryTimeMs = parseOptionValue(options.value(), "TIME option");
+                    journalledTimeCount += call.isFromJournal() ? 1 : 0;
+                    previousTimeMs = lastTimeMs;
+                    lastTimeMs = deliveryTimeMs;
                 } else if (options.is("RETRYCOUNT") && options.hasArgumentsLeft(1)) {
                     retryCount = Math.max(NO_RETRY_COUNT, parseOptionValue(options.value(), "RETRYCOUNT option"));
                 } else if (options.is("LASTID") && options.hasArgumentsLeft(1)) {
@@ -331,6 +354,12 @@ public final class StreamPendingCommands implements Family {
             if (deliveryTimeMs < 0 || (deliveryTimeMs > nowMs && !isReplayed)) {
                 deliveryTimeMs = nowMs;
             }
+        }
+
+        /// Whether the call only sets when the consumer was last seen and last active: it has TIME twice, and no
+        /// id.
+        boolean hasConsumerTimes() {
+            return journalledTimeCount == 2 && ids.length == 0;
         }
 
         private static long parseOptionValue(Slice text, String description) {

@@ -30,6 +30,10 @@ public final class KeyspaceRdbSink implements RdbSink {
     private @Nullable StreamGroup currentGroup;
     private @Nullable StreamConsumer currentConsumer;
 
+    // The consumer that gets the next active time.
+    private int nextGroupIndex;
+    private int nextConsumerIndex;
+
     /// The names of a stream's chunk whose first entry comes next.
     private @Nullable SharedNames chunkFieldNames;
 
@@ -179,6 +183,8 @@ public final class KeyspaceRdbSink implements RdbSink {
         createStreamIfAbsent(); // if the stream has no entries
         access.streams().setMetadata(lastId, entriesAdded, maxDeletedId);
         hasEntriesReadCounter = hasEntriesRead;
+        nextGroupIndex = 0;
+        nextConsumerIndex = 0;
     }
 
     @Override
@@ -237,6 +243,16 @@ public final class KeyspaceRdbSink implements RdbSink {
                         id.seq(),
                         deliveredAtMs,
                         deliveryCount);
+    }
+
+    @Override
+    public void onConsumerActiveTime(long activeAtMs) {
+        var content = access.streams().content();
+        while (nextConsumerIndex == content.group(nextGroupIndex).consumerCount()) {
+            nextGroupIndex++;
+            nextConsumerIndex = 0;
+        }
+        content.group(nextGroupIndex).consumer(nextConsumerIndex++).setActiveTimeMs(activeAtMs);
     }
 
     @Override

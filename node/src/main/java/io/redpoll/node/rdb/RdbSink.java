@@ -100,6 +100,10 @@ public interface RdbSink {
     /// A pending entry of the consumer that was most recently passed to [#onConsumer].
     void onPendingEntry(StreamId id, long deliveredAtMs, long deliveryCount);
 
+    /// Corrects when a consumer was last active. It follows all groups, and comes for no consumer or for each in
+    /// order.
+    default void onConsumerActiveTime(long activeAtMs) {}
+
     /// A pending entry without a consumer. These follow the consumers of their group, in the order of their release.
     default void onReleasedEntry(StreamId id, long deliveryCount) {}
 }

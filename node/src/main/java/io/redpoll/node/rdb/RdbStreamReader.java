@@ -42,6 +42,7 @@ final class RdbStreamReader implements AutoCloseable {
 
     private StreamId lastEntryId = StreamId.MIN;
     private long entryCount;
+    private long consumerCount;
 
     RdbStreamReader(int rdbType, RdbReader reader, RdbSink sink) {
         this.rdbType = rdbType;
@@ -80,6 +81,8 @@ final class RdbStreamReader implements AutoCloseable {
         }
         if (rdbType >= RdbType.STREAM_4) {
             readProducers();
+        } else if (rdbType == RdbType.STREAM_2) {
+            ActiveTimesField.readIfPresent(reader, consumerCount, sink);
         }
     }
 
@@ -158,6 +161,8 @@ final class RdbStreamReader implements AutoCloseable {
         }
         if (rdbType >= RdbType.STREAM_4) {
             skipProducers(reader);
+        } else if (rdbType == RdbType.STREAM_2) {
+            ActiveTimesField.skipIfPresent(reader);
         }
     }
 
@@ -301,6 +306,7 @@ final class RdbStreamReader implements AutoCloseable {
         consumerNames.reset();
         for (long remainingCount = reader.readCount(); remainingCount > 0; remainingCount--) {
             var consumerName = consumerNames.readNext(reader);
+            consumerCount++;
             long seenMs = reader.readLongLE();
             sink.onConsumer(consumerName, seenMs, hasActiveTime(rdbType) ? reader.readLongLE() : seenMs);
             for (long remainingPending = reader.readCount(); remainingPending > 0; remainingPending--) {

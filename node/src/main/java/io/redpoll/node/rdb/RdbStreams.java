@@ -55,6 +55,8 @@ final class RdbStreams {
             writeProducers(producers, writer);
         } else if (rdbType == RdbType.STREAM_5) {
             writeUnusedProducers(writer);
+        } else if (rdbType == RdbType.STREAM_2 && writer.version() == RdbVersion.AUTO) {
+            ActiveTimesField.writeIfNeeded(stream, writer);
         }
     }
 

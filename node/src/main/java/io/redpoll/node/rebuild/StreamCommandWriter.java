@@ -1,6 +1,7 @@
 package io.redpoll.node.rebuild;
 
 import io.redpoll.node.store.stream.PendingEntries;
+import io.redpoll.node.store.stream.StreamConsumer;
 import io.redpoll.node.store.stream.StreamContent;
 import io.redpoll.node.store.stream.StreamEntries;
 import io.redpoll.node.store.stream.StreamGroup;
@@ -118,11 +119,27 @@ final class StreamCommandWriter {
                 betweenCommands.run();
                 writeXclaim(key, group, consumer.name(), pending, out);
             }
+            writeConsumerTimes(key, group, consumer, out);
         }
         group.forEachReleasedEntry((id, deliveryCount) -> {
             betweenCommands.run();
             writeXnack(key, group, id, deliveryCount, out);
         });
+    }
+
+    /// XCLAIM without ids, and with TIME twice: when the consumer was last seen, and when it was last active.
+    /// Redis accepts that, and ignores the times.
+    private static void writeConsumerTimes(Slice key, StreamGroup group, StreamConsumer consumer, RespWriter out) {
+        out.array(9);
+        out.bulk(XCLAIM);
+        out.bulk(key);
+        out.bulk(group.name());
+        out.bulk(consumer.name());
+        out.bulk(0);
+        out.bulk("TIME");
+        out.bulk(consumer.seenTimeMs());
+        out.bulk("TIME");
+        out.bulk(consumer.activeTimeMs());
     }
 
     /// FORCE is given twice, as in [#writeXclaim].

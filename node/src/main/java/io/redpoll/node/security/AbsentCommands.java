@@ -10,7 +10,7 @@ final class AbsentCommands {
     /// The subcommands of CLUSTER are here because some exist only in cluster mode, and those of CLIENT because a
     /// sentinel lacks them.
     private static final Set<String> COMMAND_NAMES = Set.of("""
-            increx trimslots xnack
+            increx trimslots
             vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
             client|caching client|getredir client|pause client|tracking client|trackinginfo client|unpause
             cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations cluster|delslots

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Streams with consumer groups move between a node and real servers in the RDB format.
 @Needs(REAL_SERVER)
@@ -60,6 +62,28 @@ class StreamFormatsTest {
             copyStream(client, valkeyClient);
 
             assertEquals(redisClient.ask("XPENDING s g"), valkeyClient.ask("XPENDING s g"));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void fileWithActiveTimesIsReadByTheNodeAndByRealServers(RealServer server) throws IOException {
+        String described;
+        try (var node = TestServers.start("--dir", directory.toString());
+                var client = new RespClient(node.port())) {
+            addPendingEntries(client);
+            client.ask("COPY s copy");
+            described = client.ask(DESCRIBE);
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+        try (var node = TestServers.start("--dir", directory.toString());
+                var real = server.start(directory, "--save", "");
+                var client = RespClient.latin1(node.port(), TIMEOUT_MS);
+                var realClient = RespClient.latin1(real.port(), TIMEOUT_MS)) {
+            assertEquals(described, client.ask(DESCRIBE));
+            assertEquals(":2", realClient.ask("DBSIZE"));
+            copyStream(client, realClient);
+            assertEquals(client.ask("XPENDING s g"), realClient.ask("XPENDING s g"));
         }
     }
 

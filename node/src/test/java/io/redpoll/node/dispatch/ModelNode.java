@@ -470,7 +470,7 @@ public final class ModelNode implements AutoCloseable {
         content.streams.forEach(key -> content.values.merge(
                 key,
                 ask("XINFO", "STREAM", key, "FULL", "COUNT", 0)
-                        .replaceAll("\\$(seen|active)-time, :-?\\d+, ", "")
+                        .replaceAll("\\$seen-time, :-?\\d+, ", "")
                         .replaceAll(dialectFields, "")
                         .replaceAll("\\$radix-tree-(keys|nodes), :\\d+, ", ""),
                 String::concat));

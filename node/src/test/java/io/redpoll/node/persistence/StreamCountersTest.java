@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.dispatch.ModelNode;
 import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Closing a [ModelNode] checks that its streams can be loaded from commands and from RDB.
@@ -21,6 +22,28 @@ class StreamCountersTest {
             node.ask("XCLAIM", "s", "g", "c", 0, "1-1");
             node.ask("XAUTOCLAIM", "s", "g", "c", 0, "0");
             node.ask("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", "0");
+        }
+    }
+
+    @Test
+    void activeTimeOfEachConsumerIsKept() {
+        try (var node = new ModelNode()) {
+            node.ask("XADD", "s", "1-1", "f", "v");
+            for (var group : List.of("g", "h", "i")) {
+                node.ask("XGROUP", "CREATE", "s", group, "0");
+            }
+            node.ask("XGROUP", "CREATECONSUMER", "s", "g", "never-active");
+            node.ask("XREADGROUP", "GROUP", "g", "reads-again", "STREAMS", "s", ">");
+            node.nowMs += 1000;
+            node.ask("XREADGROUP", "GROUP", "g", "reads-again", "STREAMS", "s", "0");
+            node.ask("XREADGROUP", "GROUP", "i", "polls", "STREAMS", "s", ">");
+            node.nowMs += 1000;
+            node.ask("XREADGROUP", "GROUP", "i", "polls", "STREAMS", "s", ">");
+            node.ask("XCLAIM", "s", "i", "claims", 0, "1-1", "IDLE", 500);
+            node.nowMs += 1000;
+            node.expect("+OK", "RESTORE", "restored", 0, node.dump("s"));
+
+            assertEquals(node.ask("XINFO", "STREAM", "s", "FULL"), node.ask("XINFO", "STREAM", "restored", "FULL"));
         }
     }
 

@@ -73,6 +73,13 @@ public final class StreamGroups {
         return createdConsumerView.pointAt(consumerAddress);
     }
 
+    /// Sets when a consumer was last seen and last active, as a change that must be journalled.
+    public void setTimes(StreamConsumer consumer, long seenMs, long activeMs) {
+        consumer.setSeenTimeMs(seenMs);
+        consumer.setActiveTimeMs(activeMs);
+        stream.countChange();
+    }
+
     /// Removes a consumer with its pending entries.
     public void deleteConsumer(StreamGroup group, StreamConsumer consumer) {
         long consumerPendingRoot = consumer.pendingTreeRoot();
