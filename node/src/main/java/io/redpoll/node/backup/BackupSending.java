@@ -83,7 +83,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private void saveAndSendSnapshot() {
         try {
             var rdbFile = rdbSaver.writeRdbForReplica(
-                    new Saver.Contents(true, true, RdbVersion.AUTO),
+                    new Saver.Contents(true, true, RdbVersion.AUTO, Integer.MAX_VALUE),
                     this::awaitSnapshotRequest,
                     this::onSnapshotStart,
                     this::sendHeartbeatAndCheckAborted);

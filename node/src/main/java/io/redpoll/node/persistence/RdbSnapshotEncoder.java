@@ -312,6 +312,12 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         return Arrays.stream(keyCountByDb).sum();
     }
 
+    /// See [RdbWriter#highestType()].
+    boolean hasTypeAbove(int rdbType) {
+        return scanThreadEncoder.writer.highestType() > rdbType
+                || overwrittenRecords.sumOverEncoders(part -> part.writer.highestType() > rdbType ? 1 : 0) > 0;
+    }
+
     /// How many hashes were written without the times at which their fields expire.
     long hashesWithLostFieldExpiry() {
         return scanThreadEncoder.writer.hashesWithDroppedTtls()

@@ -461,7 +461,9 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Which parts of the data a replica asks for, and in which version of the format.
-    public record Contents(boolean includesKeys, boolean includesLibraries, RdbVersion version) {}
+    ///
+    /// @param readableTypeMax the highest RDB type that the replica is known to load
+    public record Contents(boolean includesKeys, boolean includesLibraries, RdbVersion version, int readableTypeMax) {}
 
     /// The version of the format for other servers (`rdb-version`).
     public RdbVersion rdbVersion() {
@@ -552,6 +554,11 @@ public final class Saver implements AutoCloseable {
             if (isComplete) {
                 checksummingWriter.writeChecksum(file);
                 warnOfLostFieldExpiry(encoder);
+                if (encoder.hasTypeAbove(contents.readableTypeMax())) {
+                    LOG.warning("The snapshot for a Redis or Valkey replica has expiring hash fields, newer features of"
+                            + " streams, arrays or Bloom filters. A replica without them cannot load it: set"
+                            + " rdb-version to its version, and delete arrays and Bloom filters");
+                }
             }
         } finally {
             currentSnapshot = null;

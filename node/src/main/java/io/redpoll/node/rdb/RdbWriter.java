@@ -65,6 +65,7 @@ public final class RdbWriter implements AutoCloseable {
     private RdbVersion version = RdbVersion.AUTO;
     private long fieldExpiryCutoffMs = Access.BEFORE_ANY_EXPIRY;
     private long hashesWithDroppedTtls;
+    private int highestType;
     private @Nullable Lzf compressor;
     private int[] compressibleRanges = new int[0];
     private int compressibleRangesLength;
@@ -98,6 +99,11 @@ public final class RdbWriter implements AutoCloseable {
 
     public RdbVersion version() {
         return version;
+    }
+
+    /// The highest RDB type so far. The value of a module counts as the maximum, because a server may lack it.
+    public int highestType() {
+        return highestType;
     }
 
     /// How many hashes were written without the times at which their fields expire.
@@ -209,6 +215,7 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Writes a value's type and, in a file, the key after it.
     public void writeTypeAndKey(int rdbType) {
+        highestType = Math.max(highestType, rdbType == RdbType.MODULE ? Integer.MAX_VALUE : rdbType);
         writeByte(rdbType);
         if (currentEntryKey != null) {
             writeString(currentEntryKey);

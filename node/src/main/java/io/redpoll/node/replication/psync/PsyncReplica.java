@@ -177,7 +177,11 @@ final class PsyncReplica implements Replica {
         if (version == RdbVersion.AUTO && handshakeInfo.isValkey9OrLater()) {
             version = RdbVersion.VALKEY_9;
         }
-        var contents = new Saver.Contents(!handshakeInfo.excludesKeys(), !handshakeInfo.excludesFunctions(), version);
+        var contents = new Saver.Contents(
+                !handshakeInfo.excludesKeys(),
+                !handshakeInfo.excludesFunctions(),
+                version,
+                handshakeInfo.wantsOnlySnapshot() ? Integer.MAX_VALUE : version().snapshotTypeMax);
         boolean needsStream = supportsPsync || !handshakeInfo.wantsOnlySnapshot();
         var rdbFile = psyncReplicas
                 .saver()

@@ -6,17 +6,17 @@ import io.redpoll.node.session.ReplicaIntroduction;
 
 /// The oldest server that a replica may be. Each understands the commands of those before it.
 enum ReplicaVersion {
-    REDIS_7_0(10, 19),
-    REDIS_7_4(11, 21),
+    REDIS_7_0(10, 19, 21),
+    REDIS_7_4(11, 21, 25),
 
     /// Also Valkey 9, which does not read the payloads of Redis 7.4.
-    REDIS_8_0(11, 21),
+    REDIS_8_0(11, 21, 25),
 
-    REDIS_8_6(13, 26),
-    REDIS_8_8(14, 28),
+    REDIS_8_6(13, 26, 26),
+    REDIS_8_8(14, 28, 28),
 
     /// Understands the whole journal.
-    REDPOLL(Integer.MAX_VALUE, Integer.MAX_VALUE);
+    REDPOLL(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
 
     /// The highest version of the RDB format that RESTORE accepts.
     final int payloadVersionMax;
@@ -24,7 +24,11 @@ enum ReplicaVersion {
     /// The highest RDB type that RESTORE accepts.
     final int payloadTypeMax;
 
-    ReplicaVersion(int payloadVersionMax, int payloadTypeMax) {
+    /// The highest RDB type that it loads from a snapshot, whose format is chosen for it.
+    final int snapshotTypeMax;
+
+    ReplicaVersion(int payloadVersionMax, int payloadTypeMax, int snapshotTypeMax) {
+        this.snapshotTypeMax = snapshotTypeMax;
         this.payloadVersionMax = payloadVersionMax;
         this.payloadTypeMax = payloadTypeMax;
     }

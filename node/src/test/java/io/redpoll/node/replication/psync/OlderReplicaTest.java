@@ -202,6 +202,20 @@ class OlderReplicaTest {
     }
 
     @Test
+    void snapshotThatTheReplicaMayNotLoadIsLogged() throws IOException {
+        try (var log = new LogWatch();
+                var node = TestServers.start();
+                var master = new RespClient(node.port());
+                var replica = new FakePsyncReplica(node.port())) {
+            master.ask("HSETEX h PXAT " + LATER + " FIELDS 1 f 1");
+
+            replica.psync("?", -1);
+
+            assertTrue(log.text().contains("A replica without them cannot load it"), log.text());
+        }
+    }
+
+    @Test
     void commandsWithMoreArgumentsThanAScriptTakesAreSplit() throws IOException {
         var pairs = IntStream.range(0, 9_000).mapToObj(i -> " " + i + " 1").collect(Collectors.joining());
         try (var pair = new Pair(ServerRelease.REDIS_7_4)) {
