@@ -68,7 +68,7 @@ public final class CommandDocs {
         var type = argument.type() == ArgumentType.KEY && keyAccesses.contains(KeyAccess.NAMES)
                 ? ArgumentType.STRING
                 : argument.type();
-        boolean hasKeySpec = type == ArgumentType.KEY && nextKeySpecIndex < keyAccesses.size();
+        boolean hasKeySpec = type == ArgumentType.KEY && !keyAccesses.isEmpty();
         var token = argument.keyword();
         var flags = flagNames(argument);
         reply.map(3 + (hasKeySpec ? 1 : 0) + (token == null ? 0 : 1) + (flags.isEmpty() ? 0 : 1));
@@ -79,7 +79,7 @@ public final class CommandDocs {
         }
         if (hasKeySpec) {
             reply.bulk("key_spec_index");
-            reply.integer(nextKeySpecIndex++);
+            reply.integer(Math.min(nextKeySpecIndex++, keyAccesses.size() - 1)); // the last one may cover several
         }
         if (token != null) {
             writeTextField("token", token, reply);

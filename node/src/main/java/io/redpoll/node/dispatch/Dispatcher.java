@@ -450,7 +450,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (trackingMode != null
                 && trackingMode.hasCachingFlag()
                 && !session.isInMulti()
-                && (!command.name.startsWith("client|") || command.name.equals("client|setinfo"))) {
+                && !command.name.startsWith("client|")) {
             trackingMode.setCachingFlag(false);
         }
     }

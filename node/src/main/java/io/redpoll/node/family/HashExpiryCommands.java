@@ -366,11 +366,11 @@ public final class HashExpiryCommands implements Family {
         }
         if (isInPast) {
             hash.reportAdditionalEvent(eventForPastTime(call), fields);
-            hash.removeKeyIfEmpty();
             journalHdel(call, fields);
         } else {
             journalHsetex(call, arguments, expiresAtMs);
         }
+        hash.removeKeyIfEmpty();
     }
 
     private static void journalHsetex(Call call, FieldArguments arguments, long expiresAtMs) {

@@ -63,7 +63,7 @@ public final class ServerCommands implements Family {
             .by(this::time);
 
     /// Replies with two strings: the seconds since 1970, and the microseconds within the current second. The
-    /// time stands still during a transaction or script.
+    /// time does not advance during a transaction or script.
     void time(Call call) {
         boolean isAtomic = call.session().isScriptSession() || call.session().isInMulti();
         long nowUs = isAtomic ? call.control().frozenTimeUs(clock) : clock.nowUs();

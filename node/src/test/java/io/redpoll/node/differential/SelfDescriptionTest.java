@@ -117,8 +117,11 @@ class SelfDescriptionTest {
         for (int i = 0; i < commands.items().size(); i += 2) {
             var name = commands.items().get(i).text();
             var docs = commands.items().get(i + 1);
-            var arguments =
-                    without(Sets.union(IGNORED_FIELDS, Set.of("since", "deprecated_since")), docs.get("arguments"));
+            var arguments = without(
+                            Sets.union(IGNORED_FIELDS, Set.of("since", "deprecated_since")), docs.get("arguments"))
+                    .toString()
+                    // Valkey gives the number of fields of some hash commands a key specification.
+                    .replace("$integer, $key_spec_index, :0", "$integer");
             into.put(
                     name,
                     without(Sets.union(IGNORED_FIELDS, Set.of("arguments", "subcommands")), docs)

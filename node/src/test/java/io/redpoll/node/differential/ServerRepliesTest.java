@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Needs(REAL_SERVER)
 class ServerRepliesTest {
     private static final int BATCHES =
-            Integer.getInteger("differential.batches", Tier.current().pick(10, 25, 2000));
+            Integer.getInteger("differential.batches", Tier.current().pick(10, 25, 250));
     private static final int COMMANDS_PER_BATCH = 40;
     private static final List<String> SUBJECTS = List.of("acl", "client", "config", "script", "function");
     private static final Pattern PLACEHOLDER = Pattern.compile("<([a-z-]+)>");

@@ -179,14 +179,22 @@ class GeoSearchCommandsTest {
     }
 
     /// If STORE is given more than once, the last one counts. Permission checks and locking must find the same key that
-    /// the command writes.
+    /// the command writes. COMMAND GETKEYS reports the first one, as Redis and Valkey do.
     @Test
     void georadiusReportsItsStoreDestinationAsAKey() {
         transcriptOfOurs("""
+                > ACL SETUSER geo +@all ~g ~b
+                < +OK
+                > ACL DRYRUN geo GEORADIUS g 0 0 1 km STORE a STORE b
+                < +OK
+                > ACL DRYRUN geo GEORADIUS g 0 0 1 km STORE b STORE a
+                < $…no permissions to access the 'a' key
+                > ACL DRYRUN geo GEORADIUS g 0 0 1 km STORE STORE STOREDIST b ASC
+                < +OK
+                > ACL DELUSER geo
+                < :1
                 > COMMAND GETKEYS GEORADIUS g 0 0 1 km STORE a STORE b
-                < [$g, $b]
-                > COMMAND GETKEYS GEORADIUS g 0 0 1 km STORE STORE STOREDIST b ASC
-                < [$g, $b]
+                < [$g, $a]
                 > COMMAND GETKEYS GEORADIUSBYMEMBER g m 1 km STOREDIST STOREDIST
                 < [$g, $STOREDIST]
                 > GEOADD g 0 0 m

@@ -77,7 +77,7 @@ class ServerDialectsTest {
     }
 
     @Test
-    void timeStandsStillInAScript() throws IOException {
+    void timeDoesNotAdvanceInAScript() throws IOException {
         try (var node = TestServers.start();
                 var client = new RespClient(node.port())) {
             var script = "local first = redis.call('time') for i = 1, 10000 do end return {first, redis.call('time')}";
