@@ -5,12 +5,12 @@ import static com.google.common.collect.ImmutableMap.toImmutableMap;
 import static com.google.common.collect.Sets.toImmutableEnumSet;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.common.base.Ascii;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.ImmutableSet;
 import io.redpoll.node.config.DialectTable.Kind;
 import io.redpoll.node.config.DialectTable.Row;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /// The server that a node imitates: `dialect`. Clients avoid commands that the reported version does not have, and
@@ -52,7 +52,7 @@ public enum Dialect {
     /// The subjects and values of this dialect's rows of one kind, in the table's order. Reads the whole table, so keep
     /// the result.
     public Map<String, String> rows(Kind kind) {
-        var name = name().toLowerCase(Locale.ROOT);
+        var name = Ascii.toLowerCase(name());
         return DialectTable.ROWS.stream()
                 .filter(row -> row.kind() == kind && row.dialects().contains(name))
                 .collect(toImmutableMap(Row::subject, Row::value));

@@ -2,11 +2,11 @@ package io.redpoll.node.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Ascii;
 import com.google.common.base.Splitter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 
 /// The one table of all differences between the dialects: the resource `dialects.txt`.
@@ -65,7 +65,7 @@ public final class DialectTable {
             throw new IllegalArgumentException("a row of dialects.txt needs four columns: " + line);
         }
         return new Row(
-                Kind.valueOf(columns.get(0).toUpperCase(Locale.ROOT)),
+                Kind.valueOf(Ascii.toUpperCase(columns.get(0))),
                 Splitter.on(' ').splitToList(columns.get(1)),
                 columns.get(2),
                 columns.get(3));

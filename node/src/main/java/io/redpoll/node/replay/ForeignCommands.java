@@ -1,9 +1,9 @@
 package io.redpoll.node.replay;
 
+import com.google.common.base.Ascii;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;
 import java.util.BitSet;
-import java.util.Locale;
 import java.util.Set;
 
 /// Recognizes the commands that Redis and Valkey write to an append-only file, and that a node cannot run as they are.
@@ -42,7 +42,7 @@ final class ForeignCommands {
         if (arguments[0].length() < 3 || arguments[0].at(2) != '.') {
             return false;
         }
-        var name = arguments[0].prefixAsText(NAME_BYTES_MAX).toLowerCase(Locale.ROOT);
+        var name = Ascii.toLowerCase(arguments[0].prefixAsText(NAME_BYTES_MAX));
         return INDEX_COMMANDS.contains(name) || (argumentCount == 2 && DROP_INDEX_COMMANDS.contains(name));
     }
 
