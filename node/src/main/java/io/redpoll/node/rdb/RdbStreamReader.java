@@ -82,7 +82,7 @@ final class RdbStreamReader implements AutoCloseable {
         if (rdbType >= RdbType.STREAM_4) {
             readProducers();
         } else if (rdbType == RdbType.STREAM_2) {
-            ActiveTimesField.readIfPresent(reader, consumerCount, sink);
+            readActiveTimes();
         }
     }
 
@@ -162,8 +162,45 @@ final class RdbStreamReader implements AutoCloseable {
         if (rdbType >= RdbType.STREAM_4) {
             skipProducers(reader);
         } else if (rdbType == RdbType.STREAM_2) {
-            ActiveTimesField.skipIfPresent(reader);
+            skipActiveTimes(reader);
         }
+    }
+
+    /// Reads the [ActiveTimesField] if it comes next.
+    private void readActiveTimes() throws RdbException {
+        if (!trySkipActiveTimesName(reader)) {
+            return;
+        }
+        if (reader.readLength() != Long.BYTES * consumerCount) {
+            throw new RdbException("a stream is damaged");
+        }
+        for (long i = 0; i < consumerCount; i++) {
+            sink.onConsumerActiveTime(reader.readLongLE());
+        }
+    }
+
+    /// Skips the [ActiveTimesField] if it comes next.
+    private static void skipActiveTimes(RdbReader reader) throws RdbException {
+        if (trySkipActiveTimesName(reader)) {
+            reader.skipString();
+        }
+    }
+
+    /// Skips the opcode and the name; returns false, and leaves the reader where it was, if something else comes
+    /// next.
+    private static boolean trySkipActiveTimesName(RdbReader reader) throws RdbException {
+        byte[] name = ActiveTimesField.NAME;
+        long startPosition = reader.position();
+        boolean isMatch = reader.remainingBytes() >= 2 + name.length
+                && reader.readByte() == RdbOpcode.AUX_FIELD
+                && reader.readByte() == name.length;
+        for (int i = 0; isMatch && i < name.length; i++) {
+            isMatch = reader.readByte() == name[i];
+        }
+        if (!isMatch) {
+            reader.seek(startPosition);
+        }
+        return isMatch;
     }
 
     private static void skipIds(RdbReader reader) throws RdbException {
