@@ -37,9 +37,11 @@ import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The parts that a node has only in cluster mode: the link to the sentinels, the bus, and the slots' owners and
@@ -201,18 +203,28 @@ final class ClusterParts implements AutoCloseable {
         return returningSlotGuard.deleteAllLocalStaleKeys(otherKeysError);
     }
 
-    /// The commands that exist only in cluster mode.
-    List<Family> createCommandFamilies() {
+    /// The commands that work only in cluster mode. Other nodes have them, too, for COMMAND, for ACL rules, and to
+    /// reply that cluster mode is off.
+    ///
+    /// @param partsOrNull null if cluster mode is off
+    static List<Family> createCommandFamilies(Core core, @Nullable ClusterParts partsOrNull) {
+        var servingState = core.servingState();
+        Supplier<ClusterParts> parts = () -> Objects.requireNonNull(partsOrNull);
         return List.of(
                 new SlotCommands(
                         servingState,
-                        slotOwnership,
-                        keyspace,
-                        counters,
-                        () -> RebalanceConfig.of(config).isSlotStatsEnabled()),
-                new SlotMigrationCommands(servingState, slotMigrations),
-                new SlotImportCommands(servingState, slotImports, slotMigrations),
-                new TopologyCommands(servingState, controlLink, meetService, returningSlotGuard, failoverReadiness));
+                        () -> parts.get().slotOwnership,
+                        core.keyspace(),
+                        core.counters(),
+                        () -> RebalanceConfig.of(core.config()).isSlotStatsEnabled()),
+                new SlotMigrationCommands(servingState, () -> parts.get().slotMigrations),
+                new SlotImportCommands(servingState, () -> parts.get().slotImports, () -> parts.get().slotMigrations),
+                new TopologyCommands(
+                        servingState,
+                        () -> parts.get().controlLink,
+                        () -> parts.get().meetService,
+                        () -> parts.get().returningSlotGuard,
+                        () -> parts.get().failoverReadiness));
     }
 
     /// Sends changes of users to the other nodes.

@@ -129,9 +129,7 @@ final class NodeCommands {
                 cluster == null ? otherKeys -> null : cluster::deleteKeysOfMovedSlots));
         commandFamilies.addAll(persistence.createCommandFamilies());
         commandFamilies.addAll(scripting.commandFamilies());
-        if (cluster != null) {
-            commandFamilies.addAll(cluster.createCommandFamilies());
-        }
+        commandFamilies.addAll(ClusterParts.createCommandFamilies(core, cluster));
         return createTableWithRenames(commandFamilies, config);
     }
 

@@ -6,7 +6,6 @@ import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
@@ -15,6 +14,7 @@ import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.TextReply;
+import io.redpoll.node.config.Behavior;
 import io.redpoll.node.config.ClusterConfig.Endpoint;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Keyspace;
@@ -53,9 +53,7 @@ public final class ClusterCommands implements Family {
     }
 
     private SlotMap requireSlotMap() {
-        if (!servingState.isClusterEnabled()) {
-            throw CLUSTER_DISABLED;
-        }
+        servingState.requireClusterEnabled();
         return servingState.slotMap();
     }
 
@@ -67,7 +65,12 @@ public final class ClusterCommands implements Family {
     final Command clusterHelp = runs("cluster|help", LOADING, STALE)
             .does("Explains the subcommands.")
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::replyWithHelp);
+            .by(this::help);
+
+    void help(Call call) {
+        servingState.requireClusterEnabled();
+        CommandHelp.replyWithHelp(call);
+    }
 
     final Command clusterInfo = runs("cluster|info", LOADING, STALE)
             .does("Returns the state of the cluster as this node sees it.")
@@ -77,6 +80,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with lines of `field:value`.
     void info(Call call) {
+        servingState.requireClusterEnabled();
         call.reply().verbatim("txt", ClusterText.formatClusterInfo(servingState));
     }
 
@@ -126,7 +130,9 @@ public final class ClusterCommands implements Family {
 
     /// Replies with 0 to 16383.
     void keyslot(Call call) {
-        requireSlotMap();
+        if (!call.dialect().has(Behavior.KEYSLOT_WORKS_OUTSIDE_CLUSTER)) {
+            servingState.requireClusterEnabled();
+        }
         call.reply().integer(call.at(2).slot());
     }
 
@@ -388,6 +394,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with 1 if the sentinels agree that the node is failing, else 0.
     void countFailureReports(Call call) {
+        servingState.requireClusterEnabled();
         var nodeId = call.at(2).toString();
         var node = requireSlotMap().node(nodeId);
         if (node == null) {
@@ -412,8 +419,9 @@ public final class ClusterCommands implements Family {
     /// Refuses clients that are never redirected: READONLY and READWRITE are for clients of a cluster, and for those
     /// with CLIENT CAPA redirect.
     private void requireRedirectSupport(Call call) {
-        if (!call.session().options().followsRedirects()) {
-            requireSlotMap();
+        if (!call.session().options().followsRedirects()
+                && !call.dialect().has(Behavior.READONLY_WORKS_OUTSIDE_CLUSTER)) {
+            servingState.requireClusterEnabled();
         }
     }
 

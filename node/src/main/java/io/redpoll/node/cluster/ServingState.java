@@ -2,6 +2,7 @@ package io.redpoll.node.cluster;
 
 import io.redpoll.node.config.ClusterConfig.Endpoint;
 import io.redpoll.node.config.ClusterDownConfig;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.Session;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SlotMove;
@@ -153,6 +154,13 @@ public final class ServingState {
 
     public boolean isClusterEnabled() {
         return isClusterEnabled;
+    }
+
+    /// Refuses a command with the error of Redis if cluster mode is off.
+    public void requireClusterEnabled() {
+        if (!isClusterEnabled) {
+            throw CommandException.CLUSTER_DISABLED;
+        }
     }
 
     public SlotMap slotMap() {

@@ -6,7 +6,6 @@ import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -32,7 +31,7 @@ public final class SlotCommands implements Family {
     private static final int DEFAULT_DATABASE = 0;
 
     private final ServingState servingState;
-    private final SlotOwnership slotOwnership;
+    private final Supplier<SlotOwnership> slotOwnership;
     private final Keyspace keyspace;
     private final Counters counters;
     private final BooleanSupplier isSlotStatsEnabled;
@@ -41,7 +40,7 @@ public final class SlotCommands implements Family {
     ///     it is shown
     public SlotCommands(
             ServingState servingState,
-            SlotOwnership slotOwnership,
+            Supplier<SlotOwnership> slotOwnership,
             Keyspace keyspace,
             Counters counters,
             BooleanSupplier isSlotStatsEnabled) {
@@ -80,7 +79,7 @@ public final class SlotCommands implements Family {
         var ownNodeId = slotMap.ownNodeId();
         if (call.at(3).is("STABLE")) {
             requireOnlyOptionalTimeout(call, 4);
-            proposeAndReply(call, () -> slotOwnership.cancelMove(slot));
+            proposeAndReply(call, () -> slotOwnership.get().cancelMove(slot));
             return;
         }
         if (call.count() < 5) {
@@ -93,18 +92,18 @@ public final class SlotCommands implements Family {
                 throw CommandException.error("I'm not the owner of hash slot " + slot);
             }
             requireOtherMaster(slotMap, otherNodeId);
-            proposeAndReply(call, () -> slotOwnership.beginMove(slot, ownNodeId, otherNodeId));
+            proposeAndReply(call, () -> slotOwnership.get().beginMove(slot, ownNodeId, otherNodeId));
         } else if (call.at(3).is("IMPORTING")) {
             if (slotMap.belongsToOwnShard(slot)) {
                 throw CommandException.error("I'm already the owner of hash slot " + slot);
             }
             requireOtherMaster(slotMap, otherNodeId);
-            proposeAndReply(call, () -> slotOwnership.beginMove(slot, otherNodeId, ownNodeId));
+            proposeAndReply(call, () -> slotOwnership.get().beginMove(slot, otherNodeId, ownNodeId));
         } else if (call.at(3).is("NODE")) {
             if (slotMap.node(otherNodeId) == null) {
                 throw CommandException.error("Unknown node " + otherNodeId);
             }
-            proposeAndReply(call, () -> slotOwnership.transferSlot(slot, otherNodeId));
+            proposeAndReply(call, () -> slotOwnership.get().transferSlot(slot, otherNodeId));
         } else {
             throw invalidSetslotError();
         }
@@ -231,9 +230,7 @@ public final class SlotCommands implements Family {
     }
 
     private SlotMap requireSlotMap() {
-        if (!servingState.isClusterEnabled()) {
-            throw CLUSTER_DISABLED;
-        }
+        servingState.requireClusterEnabled();
         return servingState.slotMap();
     }
 

@@ -5,7 +5,6 @@ import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.STALE;
-import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
@@ -28,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Changes of the cluster: each becomes a proposal to the sentinels, and is answered when they have committed it.
@@ -39,17 +39,17 @@ public final class TopologyCommands implements Family {
     private static final int HEAP_BYTES_PER_SLOT = 40;
 
     private final ServingState servingState;
-    private final ControlLink controlLink;
-    private final ClusterMeetService meetService;
-    private final ReturningSlotGuard returningSlotGuard;
-    private final FailoverReadiness failoverReadiness;
+    private final Supplier<ControlLink> controlLink;
+    private final Supplier<ClusterMeetService> meetService;
+    private final Supplier<ReturningSlotGuard> returningSlotGuard;
+    private final Supplier<FailoverReadiness> failoverReadiness;
 
     public TopologyCommands(
             ServingState servingState,
-            ControlLink controlLink,
-            ClusterMeetService meetService,
-            ReturningSlotGuard returningSlotGuard,
-            FailoverReadiness failoverReadiness) {
+            Supplier<ControlLink> controlLink,
+            Supplier<ClusterMeetService> meetService,
+            Supplier<ReturningSlotGuard> returningSlotGuard,
+            Supplier<FailoverReadiness> failoverReadiness) {
         this.servingState = servingState;
         this.controlLink = controlLink;
         this.meetService = meetService;
@@ -71,15 +71,15 @@ public final class TopologyCommands implements Family {
     /// Replies with OK once the node is in the map, and the sentinels survive the loss of a node: see
     /// [FailoverReadiness].
     void meet(Call call) {
-        requireCluster();
+        servingState.requireClusterEnabled();
         var host = call.at(2).toString();
         int port = parsePortArgument(call, 3);
         if (call.count() > 4) {
             parsePortArgument(call, 4); // there is no bus port
         }
         runInBackgroundAndReply(call, () -> {
-            var failure = meetService.meet(new HostAndPort(host, port).requireHostAndValidPort());
-            return failure == null ? failoverReadiness.awaitFaultTolerantSentinels() : failure;
+            var failure = meetService.get().meet(new HostAndPort(host, port).requireHostAndValidPort());
+            return failure == null ? failoverReadiness.get().awaitFaultTolerantSentinels() : failure;
         });
     }
 
@@ -99,6 +99,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void addslots(Call call) {
+        servingState.requireClusterEnabled();
         addOrRemoveSlots(call, parseSingleSlots(call), false);
     }
 
@@ -114,6 +115,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void addslotsrange(Call call) {
+        servingState.requireClusterEnabled();
         addOrRemoveSlots(call, parseSlotRanges(call), false);
     }
 
@@ -125,6 +127,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void delslots(Call call) {
+        servingState.requireClusterEnabled();
         addOrRemoveSlots(call, parseSingleSlots(call), true);
     }
 
@@ -140,6 +143,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void delslotsrange(Call call) {
+        servingState.requireClusterEnabled();
         addOrRemoveSlots(call, parseSlotRanges(call), true);
     }
 
@@ -150,15 +154,16 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK. As in Redis, a node that has keys is refused, because no client could reach them any more.
     void flushslots(Call call) {
-        requireCluster();
+        servingState.requireClusterEnabled();
         runSlotChange(call, HashSlot.COUNT, () -> {
-            var failure = returningSlotGuard.deleteAllLocalStaleKeys("DB must be empty to perform CLUSTER FLUSHSLOTS.");
+            var failure =
+                    returningSlotGuard.get().deleteAllLocalStaleKeys("DB must be empty to perform CLUSTER FLUSHSLOTS.");
             var shard =
                     servingState.slotMap().shardOfNode(servingState.slotMap().ownNodeId());
             // A copy, so that the wait keeps no part of the map.
             var slots =
                     shard == null ? List.<SlotRange>of() : SlotRanges.fromBitSet(SlotRanges.of(shard.getSlotsList()));
-            return failure == null ? meetService.changeOwnSlots(slots, true) : failure;
+            return failure == null ? meetService.get().changeOwnSlots(slots, true) : failure;
         });
     }
 
@@ -202,11 +207,10 @@ public final class TopologyCommands implements Family {
     }
 
     private void addOrRemoveSlots(Call call, List<SlotRange> slots, boolean isRemoval) {
-        requireCluster();
         int slotCount = slots.stream()
                 .mapToInt(range -> range.getLast() - range.getFirst() + 1)
                 .sum();
-        runSlotChange(call, slotCount, () -> meetService.changeOwnSlots(slots, isRemoval));
+        runSlotChange(call, slotCount, () -> meetService.get().changeOwnSlots(slots, isRemoval));
     }
 
     private static void runSlotChange(Call call, int slotCount, Callable<@Nullable String> task) {
@@ -241,7 +245,7 @@ public final class TopologyCommands implements Family {
     ///
     /// The reply waits for the first synchronization with the master: see [FailoverReadiness].
     void replicate(Call call) {
-        requireCluster();
+        servingState.requireClusterEnabled();
         var masterId = call.at(2).toString();
         if (servingState.slotMap().node(masterId) == null) {
             throw CommandException.error("Unknown node " + masterId);
@@ -255,8 +259,10 @@ public final class TopologyCommands implements Family {
         }
         runInBackgroundAndReply(call, () -> {
             var failure = servingState.slotMap().isMaster()
-                    ? returningSlotGuard.deleteAllLocalStaleKeys(
-                            "To set a master the node must be empty and without assigned slots.")
+                    ? returningSlotGuard
+                            .get()
+                            .deleteAllLocalStaleKeys(
+                                    "To set a master the node must be empty and without assigned slots.")
                     : null;
             if (failure != null) {
                 return failure;
@@ -267,7 +273,7 @@ public final class TopologyCommands implements Family {
                             .setMasterId(masterId))
                     .build());
             if (refusal == null) {
-                failoverReadiness.awaitSyncWithMaster(masterId);
+                failoverReadiness.get().awaitSyncWithMaster(masterId);
             }
             return refusal;
         });
@@ -281,7 +287,7 @@ public final class TopologyCommands implements Family {
     /// Replies with OK. A master without slots first hands its shard over to a replica, if it has any: `redis-cli
     /// --cluster del-node` gives the replicas another master only after this command.
     void forget(Call call) {
-        requireCluster();
+        servingState.requireClusterEnabled();
         var nodeId = call.at(2).toString();
         if (nodeId.equals(servingState.slotMap().ownNodeId())) {
             throw CommandException.error("I tried hard but I can't forget myself...");
@@ -330,7 +336,7 @@ public final class TopologyCommands implements Family {
     /// With FORCE, this node becomes the master even if no node is known to have all data. A master that the
     /// sentinels cannot elect for that reason also accepts FORCE, and then becomes the master again.
     void failover(Call call) {
-        requireCluster();
+        servingState.requireClusterEnabled();
         boolean force = false;
         if (call.count() > 2) {
             if (!call.at(2).is("FORCE") && !call.at(2).is("TAKEOVER")) {
@@ -348,6 +354,7 @@ public final class TopologyCommands implements Family {
 
     private CompletableFuture<@Nullable String> requestHandOver(String nodeId, HandOverGoal goal, boolean force) {
         return controlLink
+                .get()
                 .handOverShard(HandOverRequest.newBuilder()
                         .setNodeId(nodeId)
                         .setGoal(goal)
@@ -369,21 +376,15 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void acceptWithoutEffect(Call call) {
-        requireCluster();
+        servingState.requireClusterEnabled();
         call.reply().ok();
-    }
-
-    private void requireCluster() {
-        if (!servingState.isClusterEnabled()) {
-            throw CLUSTER_DISABLED;
-        }
     }
 
     /// Blocks until the sentinels have answered.
     ///
     /// @return null on success, otherwise the reason for the refusal
     private @Nullable String proposeAndGetRefusal(Proposal proposal) {
-        var reply = controlLink.proposeAndWait(proposal);
+        var reply = controlLink.get().proposeAndWait(proposal);
         return reply.getAccepted() ? null : reply.getReason();
     }
 }

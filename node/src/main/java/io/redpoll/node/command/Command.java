@@ -133,7 +133,15 @@ public final class Command implements QueuedCommand {
 
     /// Whether the call may change keys or write to the journal. Such calls wait while writes are paused.
     public boolean mayWrite(Call call) {
-        return isWrite || (has(Flag.MAY_REPLICATE) && declaration.replicationCondition.test(call));
+        return isWrite
+                || (has(Flag.MAY_REPLICATE)
+                        && !declaration.scriptFlagsFinder.apply(call).noWrites());
+    }
+
+    /// Whether the call runs a script that declares its flags, and not `no-writes`.
+    public boolean runsScriptDeclaredToWrite(Call call) {
+        var flags = declaration.scriptFlagsFinder.apply(call);
+        return flags.areFlagsDeclared() && !flags.noWrites();
     }
 
     /// Whether a journal record or a snapshot may contain this command.

@@ -7,7 +7,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A command being declared: begun by [Command#reads], [Command#writes] or [Command#runs], ended by [#by].
@@ -32,7 +31,7 @@ public final class Declaration {
     @Nullable
     Function<Call, Handler> preparationBeforeLocking;
 
-    Predicate<Call> replicationCondition = call -> true;
+    Function<Call, ScriptFlags> scriptFlagsFinder = call -> ScriptFlags.UNDECLARED;
 
     /// The syntax that COMMAND DOCS shows.
     Syntax documentedSyntax;
@@ -154,10 +153,11 @@ public final class Declaration {
         return this;
     }
 
-    /// Sets the test for whether a particular call of a command with [Flag#MAY_REPLICATE] may replicate. By default,
-    /// every call may.
-    public Declaration replicatesIf(Predicate<Call> condition) {
-        replicationCondition = condition;
+    /// Marks a command that runs a script, whose flags decide whether a call may write.
+    ///
+    /// @param finder returns [ScriptFlags#UNDECLARED] if the script is unknown or invalid
+    public Declaration scriptFlagsFoundBy(Function<Call, ScriptFlags> finder) {
+        scriptFlagsFinder = finder;
         return this;
     }
 

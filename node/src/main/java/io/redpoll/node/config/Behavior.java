@@ -55,4 +55,7 @@ public enum Behavior {
     INFO_SHOWS_KEY_SIZES,
 
     // Replication and clusters
+    KEYSLOT_WORKS_OUTSIDE_CLUSTER,
+    READONLY_WORKS_OUTSIDE_CLUSTER,
+    SCRIPT_WRITE_ON_CLUSTER_REPLICA_IS_NON_LOCAL,
 }

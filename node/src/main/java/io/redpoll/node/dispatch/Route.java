@@ -3,6 +3,7 @@ package io.redpoll.node.dispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.cluster.SlotState;
+import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.error.CommandException;
@@ -104,10 +105,26 @@ final class Route {
             return checkFrozenSlot(restrictions, session);
         }
         // As in Redis, whose replicas serve the channels of their shard (cluster.c, getNodeByQuery).
-        boolean mayRunOnReplica = command.has(Flag.PUBSUB) || (session.options().isReadonly() && command.isRead);
+        boolean mayRunOnReplica = command.has(Flag.PUBSUB) || (session.options().isReadonly() && !command.isWrite);
         if (mayRunOnReplica && !slotMap.isMaster()) {
             return null;
         }
+        return routeToMaster(restrictions, slot, command, session, state, slotMap);
+    }
+
+    /// Routes a script as a write if it is declared as one. [#checkSlot] lets a replica run all scripts of a READONLY
+    /// client.
+    static @Nullable CommandException checkScriptOfReadonlyClient(int slot, Call call, ServingState state) {
+        int restrictions = state.restrictions();
+        var slotMap = state.slotMap();
+        boolean isReplica = slotMap.isReplica() || (restrictions & ServingState.REPLICA) != 0;
+        return isReplica && call.command().runsScriptDeclaredToWrite(call)
+                ? routeToMaster(restrictions, slot, call.command(), call.session(), state, slotMap)
+                : null;
+    }
+
+    private static CommandException routeToMaster(
+            int restrictions, int slot, Command command, Session session, ServingState state, SlotMap slotMap) {
         if ((restrictions & ServingState.MASTER_CHANGING) != 0) {
             return RETRY_LATER;
         }

@@ -60,7 +60,7 @@ final class Router {
     void routeAndLockAddedSlots(Call call) {
         var command = call.command();
         var session = call.session();
-        routeAddedSlots(command, session);
+        routeAddedSlots(command, session, call);
         requireKeysNotFrozen(call);
         lockAddedOrAllSlots(command);
         requireStillMaster(heldSlots.soleSlotOrNone(), command, session);
@@ -105,7 +105,7 @@ final class Router {
     }
 
     /// In cluster mode: checks that all keys of the command are in one slot, and that this node serves it.
-    private void routeAddedSlots(Command command, Session session) {
+    private void routeAddedSlots(Command command, Session session, Call call) {
         if (!servingState.isClusterEnabled() || keyPositions.count() == 0) {
             return;
         }
@@ -113,6 +113,12 @@ final class Router {
             throw CommandException.CROSS_SLOT;
         }
         requireSlotServedHere(heldSlots.firstAddedSlot(), command, session);
+        if (session.options().isReadonly()) {
+            var redirect = Route.checkScriptOfReadonlyClient(heldSlots.firstAddedSlot(), call, servingState);
+            if (redirect != null) {
+                throw redirect;
+            }
+        }
     }
 
     void requireSlotServedHere(int slot, Command command, Session session) {
@@ -209,7 +215,7 @@ final class Router {
     /// @return that slot; [Frame#NO_SLOT] if cluster mode is off or the command has no keys
     int addSlotsAndRoute(Session session, Command command, Call call) {
         addKeySlots(command, call);
-        routeAddedSlots(command, session);
+        routeAddedSlots(command, session, call);
         return servingState.isClusterEnabled() && keyPositions.count() > 0 ? heldSlots.firstAddedSlot() : Frame.NO_SLOT;
     }
 }

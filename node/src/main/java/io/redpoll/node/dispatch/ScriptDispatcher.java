@@ -229,6 +229,12 @@ final class ScriptDispatcher implements ScriptCalls {
                 restrictionsAtStart,
                 hasMemoryForWrites || hasWritten,
                 isExemptFromNoScript);
+        if (refusalError == CommandException.READ_ONLY
+                && command.hasKeys()
+                && servingState.isClusterEnabled()
+                && access.dialect().has(Behavior.SCRIPT_WRITE_ON_CLUSTER_REPLICA_IS_NON_LOCAL)) {
+            refusalError = CommandException.SCRIPT_NON_LOCAL_KEY;
+        }
         if (refusalError != null) {
             commandTimer.countRejection(command);
             throw refusalError;

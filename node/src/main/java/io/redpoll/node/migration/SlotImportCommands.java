@@ -14,15 +14,17 @@ import io.redpoll.node.error.CommandException;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// CLUSTER MIGRATION, Redis's command for atomic slot migration.
 public final class SlotImportCommands implements Family {
     private final ServingState servingState;
-    private final SlotImports imports;
-    private final SlotMigrations migrations;
+    private final Supplier<SlotImports> imports;
+    private final Supplier<SlotMigrations> migrations;
 
-    public SlotImportCommands(ServingState servingState, SlotImports imports, SlotMigrations migrations) {
+    public SlotImportCommands(
+            ServingState servingState, Supplier<SlotImports> imports, Supplier<SlotMigrations> migrations) {
         this.servingState = servingState;
         this.imports = imports;
         this.migrations = migrations;
@@ -47,6 +49,7 @@ public final class SlotImportCommands implements Family {
     /// migration's id. `CANCEL ID id|ALL` replies with the number of cancelled migrations. `STATUS ID id|ALL`
     /// replies with an array of maps, newest first.
     void migration(Call call) {
+        servingState.requireClusterEnabled();
         if (call.at(2).is("IMPORT")) {
             importSlots(call);
             return;
@@ -68,8 +71,11 @@ public final class SlotImportCommands implements Family {
                     .integer(
                             hasId && migrationId.isEmpty()
                                     ? 0
-                                    : imports.cancelImportsNamed(migrationId)
-                                            + migrations.cancel(migrationId).size());
+                                    : imports.get().cancelImportsNamed(migrationId)
+                                            + migrations
+                                                    .get()
+                                                    .cancel(migrationId)
+                                                    .size());
         }
     }
 
@@ -100,12 +106,12 @@ public final class SlotImportCommands implements Family {
             }
             requestedSlots.set(firstSlot, lastSlot + 1);
         }
-        call.reply().bulk(imports.startImport(requestedSlots));
+        call.reply().bulk(imports.get().startImport(requestedSlots));
     }
 
     private void replyWithStatus(Call call, boolean hasId, String migrationId) {
         var matchingMigrations = Stream.concat(
-                        imports.importsNewestFirst().stream(), migrations.migrationsNewestFirst().stream())
+                        imports.get().importsNewestFirst().stream(), migrations.get().migrationsNewestFirst().stream())
                 .filter(each -> !hasId || each.name.equals(migrationId))
                 .sorted(Comparator.comparingLong((SlotMigration each) -> each.createdAtMs)
                         .reversed())

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +28,9 @@ public final class SlotMigrationCommands implements Family {
     private static final long MEGABYTES_PER_SECOND_MAX = 1_000_000;
 
     private final ServingState servingState;
-    private final SlotMigrations migrations;
+    private final Supplier<SlotMigrations> migrations;
 
-    public SlotMigrationCommands(ServingState servingState, SlotMigrations migrations) {
+    public SlotMigrationCommands(ServingState servingState, Supplier<SlotMigrations> migrations) {
         this.servingState = servingState;
         this.migrations = migrations;
     }
@@ -55,6 +56,7 @@ public final class SlotMigrationCommands implements Family {
     /// MAXRATE at the end is our own option: the maximum rate for sending keys, in megabytes per second. Changes
     /// that clients make during the migration do not count towards it.
     void migrateslots(Call call) {
+        servingState.requireClusterEnabled();
         if (!servingState.slotMap().isMaster()) {
             throw CommandException.error("CLUSTER MIGRATESLOTS is only for masters");
         }
@@ -76,12 +78,13 @@ public final class SlotMigrationCommands implements Family {
             if (argumentIndex + 1 >= rangesEndIndex || migrationSlots.isEmpty()) {
                 throw CommandException.SYNTAX;
             }
-            plannedMigrations.add(migrations.createMigration(
-                    migrationSlots, call.at(argumentIndex + 1).toString(), bytesPerSecondMax));
+            plannedMigrations.add(migrations
+                    .get()
+                    .createMigration(migrationSlots, call.at(argumentIndex + 1).toString(), bytesPerSecondMax));
             SlotMigrations.requireBelowMigrationLimit(plannedMigrations.size());
             argumentIndex += 2;
         }
-        migrations.begin(plannedMigrations);
+        migrations.get().begin(plannedMigrations);
         call.reply().ok();
     }
 
@@ -129,7 +132,8 @@ public final class SlotMigrationCommands implements Family {
 
     /// Replies with an array of maps, the latest first. The last two fields are our own.
     void getslotmigrations(Call call) {
-        var allMigrations = migrations.migrationsNewestFirst();
+        servingState.requireClusterEnabled();
+        var allMigrations = migrations.get().migrationsNewestFirst();
         var reply = call.reply();
         reply.array(allMigrations.size());
         for (var migration : allMigrations) {
@@ -174,7 +178,8 @@ public final class SlotMigrationCommands implements Family {
     /// Replies with OK once no further slot can move. Slots that have already moved stay with the target. Replies with
     /// an error if a change of owner has been proposed, and the sentinels do not answer in time.
     void cancelslotmigrations(Call call) {
-        var cancellationResults = migrations.cancel("");
+        servingState.requireClusterEnabled();
+        var cancellationResults = migrations.get().cancel("");
         if (cancellationResults.isEmpty()) {
             throw CommandException.error("No migrations ongoing");
         }

@@ -20,6 +20,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.OffloadException;
+import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.error.CommandException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ public final class EvalCommands implements Family {
             .does("Runs a Lua script.")
             .since("2.6.0", "Depends on the script.")
             .keyAccess(KeyAccess.EXCHANGES)
-            .replicatesIf(this::evalMayWrite)
+            .scriptFlagsFoundBy(EvalCommands::flagsOfScriptText)
             .preparedBy(call -> precompileIfLong(call, false))
             .by(this::eval);
 
@@ -71,6 +72,7 @@ public final class EvalCommands implements Family {
                     STALE)
             .does("Runs a read-only Lua script.")
             .since("7.0.0", "Depends on the script.")
+            .scriptFlagsFoundBy(EvalCommands::flagsOfScriptText)
             .preparedBy(call -> precompileIfLong(call, true))
             .by(this::evalRo);
 
@@ -89,7 +91,7 @@ public final class EvalCommands implements Family {
             .does("Runs a cached Lua script by its SHA1.")
             .since("2.6.0", "Depends on the script.")
             .keyAccess(KeyAccess.EXCHANGES)
-            .replicatesIf(this::evalshaMayWrite)
+            .scriptFlagsFoundBy(this::flagsOfCachedScript)
             .by(this::evalsha);
 
     /// Replies with what the script returns.
@@ -105,6 +107,7 @@ public final class EvalCommands implements Family {
                     STALE)
             .does("Runs a cached, read-only Lua script by its SHA1.")
             .since("7.0.0", "Depends on the script.")
+            .scriptFlagsFoundBy(this::flagsOfCachedScript)
             .by(this::evalshaRo);
 
     /// Replies with what the script returns.
@@ -128,17 +131,17 @@ public final class EvalCommands implements Family {
         return running -> runScript(running, script, isReadOnly);
     }
 
-    private boolean evalMayWrite(Call call) {
+    private static ScriptFlags flagsOfScriptText(Call call) {
         try {
-            return !ScriptCache.parseFlags(call.at(1)).noWrites();
+            return ScriptCache.parseFlags(call.at(1));
         } catch (CommandException e) {
-            return true; // the command reports the error when it runs
+            return ScriptFlags.UNDECLARED; // the command reports the error when it runs
         }
     }
 
-    private boolean evalshaMayWrite(Call call) {
+    private ScriptFlags flagsOfCachedScript(Call call) {
         var script = scriptCache.findBySha(call.at(1));
-        return script == null || !script.flags.noWrites();
+        return script == null ? ScriptFlags.UNDECLARED : script.flags;
     }
 
     private Script findOrCompile(Call call) {

@@ -27,6 +27,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.NamePattern;
+import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
@@ -101,7 +102,7 @@ public final class FunctionCommands implements Family {
             .does("Calls a function of a library.")
             .since("7.0.0", "Depends on the function.")
             .keyAccess(KeyAccess.EXCHANGES)
-            .replicatesIf(this::fcallMayWrite)
+            .scriptFlagsFoundBy(this::flagsOfFunction)
             .by(this::fcall);
 
     /// Replies with what the function returns.
@@ -117,6 +118,7 @@ public final class FunctionCommands implements Family {
                     STALE)
             .does("Calls a read-only function of a library.")
             .since("7.0.0", "Depends on the function.")
+            .scriptFlagsFoundBy(this::flagsOfFunction)
             .by(this::fcallRo);
 
     /// Replies with what the function returns.
@@ -124,13 +126,13 @@ public final class FunctionCommands implements Family {
         runFunction(call, true);
     }
 
-    private boolean fcallMayWrite(Call call) {
+    private ScriptFlags flagsOfFunction(Call call) {
         if (call.at(1).length() > Slice.TEXT_BYTES_MAX) {
-            return true; // it will fail, as any name that is unknown
+            return ScriptFlags.UNDECLARED; // it will fail, as any name that is unknown
         }
         var name = call.at(1).toString();
         var function = findFunction(functions.findLibraryOfFunction(name), name);
-        return function == null || !function.flags().noWrites();
+        return function == null ? ScriptFlags.UNDECLARED : function.flags();
     }
 
     private static FunctionLibrary.@Nullable Function findFunction(@Nullable FunctionLibrary library, String name) {
