@@ -18,6 +18,8 @@ import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.ClusterDownConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.RebalanceConfig;
+import io.redpoll.node.conversion.Conversion;
+import io.redpoll.node.conversion.NodeSurvey;
 import io.redpoll.node.dispatch.KeyWaits;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.migration.SlotBalanceService;
@@ -35,7 +37,7 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
-import java.nio.file.Path;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +55,7 @@ final class ClusterParts implements AutoCloseable {
     private final Counters counters;
     private final ControlLink controlLink;
     private final ClusterMeetService meetService;
+    private final Conversion conversion;
     private final ReturningSlotGuard returningSlotGuard;
     private final FailoverReadiness failoverReadiness;
     private final SlotOwnership slotOwnership;
@@ -69,7 +72,7 @@ final class ClusterParts implements AutoCloseable {
     ClusterParts(
             Core core,
             PeerParts peerParts,
-            Path stateDirectory,
+            StorageParts storageParts,
             KeyWaits keyWaits,
             DispatchParts dispatchParts,
             ReplicationParts replicationParts) {
@@ -77,6 +80,7 @@ final class ClusterParts implements AutoCloseable {
         config = core.config();
         keyspace = core.keyspace();
         counters = core.counters();
+        var stateDirectory = storageParts.stateDirectory.path();
         var journal = core.journal();
         var clock = core.clock();
         var peerChannels = peerParts.grpcChannels;
@@ -111,8 +115,17 @@ final class ClusterParts implements AutoCloseable {
                 new ReturningSlotGuard(servingState, peerChannels, keyspace, slotReceiver::deleteStaleCopies);
         var ownShard = new ClusterMeetService.OwnShard(
                 shardMember::shardId, shardMember::isMaster, () -> keyspace.keyCount(0) > 0);
+        var survey = new NodeSurvey(storageParts.conversionState, controlLink, peerChannels);
         meetService = new ClusterMeetService(
-                servingState, controlLink, sentinelHosting, peerChannels, returningSlotGuard, ownShard);
+                servingState, controlLink, sentinelHosting, peerChannels, returningSlotGuard, ownShard, survey::meet);
+        conversion = new Conversion(
+                storageParts.conversionState,
+                survey,
+                servingState,
+                controlLink,
+                meetService,
+                keyspace,
+                MonotonicClock.SYSTEM);
         failoverReadiness =
                 new FailoverReadiness(servingState, peerChannels, shardMember::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
@@ -162,12 +175,19 @@ final class ClusterParts implements AutoCloseable {
                 new BusService(pubSubChannels),
                 slotReceiver,
                 meetService,
+                conversion,
                 new SlotBalanceService(
                         servingState,
                         keyspace,
                         counters,
                         slotMigrations,
                         () -> RebalanceConfig.of(config).mode()));
+    }
+
+    /// Returns to the cluster of the last start, or begins to take that of Redis over. Called when the data is loaded.
+    void start() throws IOException {
+        meetService.start();
+        conversion.start();
     }
 
     ControlLink controlLink() {
@@ -253,6 +273,7 @@ final class ClusterParts implements AutoCloseable {
         meetService.close();
         slotImports.close();
         controlLink.close();
+        conversion.close();
         pubSubBus.close();
     }
 

@@ -126,7 +126,7 @@ public final class Node implements AutoCloseable {
         shardMember = replicationParts.shardMember;
         clusterParts = servingState.isClusterEnabled()
                 ? new ClusterParts(
-                        core, peerParts, stateDirectory, observers.blockedClientWaits, dispatchParts, replicationParts)
+                        core, peerParts, storageParts, observers.blockedClientWaits, dispatchParts, replicationParts)
                 : null;
         gracefulShutdown = newGracefulShutdown();
 
@@ -268,7 +268,7 @@ public final class Node implements AutoCloseable {
         periodicParts.start();
         peerParts.grpcServer.offerServices(createPeerServices().toArray(BindableService[]::new));
         if (clusterParts != null) {
-            clusterParts.meetService().start();
+            clusterParts.start();
         }
         servingState.liftRestrictions(ServingState.LOADING); // last, because clients may write from here on
         if (serverConfig.port() != 0) {

@@ -1,9 +1,11 @@
 package io.redpoll.node;
 
+import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.KeyspaceDirectives;
+import io.redpoll.node.conversion.ConversionState;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.DiskReserve;
 import io.redpoll.node.journal.Journal;
@@ -31,6 +33,7 @@ final class StorageParts {
     final Disk disk;
     final SecureRandom random;
     final StateDirectory stateDirectory;
+    final ConversionState conversionState;
     final NodeIdentity nodeIdentity;
 
     /// @throws IOException if the node's directory cannot be used
@@ -45,6 +48,17 @@ final class StorageParts {
         disk = new ReservingDisk(rawDisk, diskReserve);
         random = new SecureRandom();
         stateDirectory = StateDirectory.open(config);
-        nodeIdentity = NodeIdentity.open(stateDirectory.path(), disk, random);
+        try {
+            conversionState = ClusterConfig.of(config).isEnabled()
+                    ? ConversionState.open(
+                            dataDirectory.resolve(ClusterConfig.clusterConfigFileName(config)),
+                            stateDirectory.path(),
+                            disk)
+                    : ConversionState.none(stateDirectory.path(), disk);
+            nodeIdentity = NodeIdentity.open(stateDirectory.path(), disk, random);
+        } catch (IOException e) {
+            stateDirectory.close();
+            throw e;
+        }
     }
 }

@@ -37,7 +37,7 @@ class PackageDependenciesTest {
             List.of("command"),
             List.of("family", "rebuild", "security", "pubsub", "cluster"),
             List.of("changes"),
-            List.of("dispatch", "bus", "shard"),
+            List.of("dispatch", "bus", "shard", "conversion"),
             List.of("replay"),
             List.of("persistence", "scripting", "migration"),
             List.of("introspection", "replication", "server"),

@@ -15,6 +15,7 @@ import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.AdmitRequest;
+import io.redpoll.proto.rpc.AdoptMap;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.BeginReply;
 import io.redpoll.proto.rpc.BeginRequest;
@@ -47,6 +48,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -63,6 +65,12 @@ import org.jspecify.annotations.Nullable;
 /// All calls may wait for other processes.
 public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ClusterMeetService.class.getName());
+
+    /// Why a node refuses changes while it [is converting][ServingState#isConverting()].
+    public static final String CONVERTING_ERROR =
+            "this node is taking its cluster over from nodes.conf, and its log says"
+                    + " what it waits for. To use it as a new node, move that file away and restart it";
+
     private static final int REPLY_TIMEOUT_SECONDS = 10;
 
     /// Enough time for the other node to start a sentinel, and to wait for its election.
@@ -101,25 +109,29 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final PeerChannels peerChannels;
     private final ReturningSlotGuard returningSlotGuard;
     private final OwnShard ownShard;
+    private final Function<HostAndPort, @Nullable String> meetWhileConverting;
 
     /// The state of this node in its shard.
     ///
     /// @param id the id of this node's last shard; empty if the node is new or was reset
     public record OwnShard(Supplier<String> id, BooleanSupplier isMaster, BooleanSupplier hasKeys) {}
 
+    /// @param meetWhileConverting replaces [#meet] while this node [is converting][ServingState#isConverting()]
     public ClusterMeetService(
             ServingState servingState,
             ControlLink controlLink,
             SentinelHosting sentinelHosting,
             PeerChannels peerChannels,
             ReturningSlotGuard returningSlotGuard,
-            OwnShard ownShard) {
+            OwnShard ownShard,
+            Function<HostAndPort, @Nullable String> meetWhileConverting) {
         this.servingState = servingState;
         this.controlLink = controlLink;
         this.sentinelHosting = sentinelHosting;
         this.peerChannels = peerChannels;
         this.returningSlotGuard = returningSlotGuard;
         this.ownShard = ownShard;
+        this.meetWhileConverting = meetWhileConverting;
         controlLink.addMapListener(sentinelHosting::onMapChanged);
     }
 
@@ -145,6 +157,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             return "the node is busy with other CLUSTER MEET commands, try again";
         }
         try {
+            if (servingState.isConverting()) {
+                return meetWhileConverting.apply(otherAddress);
+            }
             var nodesToMeet = new LinkedHashSet<>(List.of(otherAddress));
             var deadline = Deadline.after(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             String firstFailure = null;
@@ -344,7 +359,31 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return controlLink.awaitSentinelReplacement();
     }
 
-    private @Nullable String enterCluster(ClusterMap map) {
+    /// Starts a whole cluster, with the first sentinel in this node unless sentinels are configured. A single node
+    /// needs no sentinel, and gets a draft.
+    ///
+    /// @param map has this node, and no sentinels
+    /// @return the reason of a failure; null on success, or if the sentinel is new and needs another call
+    public @Nullable String foundCluster(ClusterMap map) throws IOException, InterruptedException {
+        if (map.getNodesCount() == 1 && !controlLink.hasConfiguredSentinels()) {
+            controlLink.applyDraftMap(map);
+            return null;
+        }
+        sentinelHosting.startFirstSentinelIfNeeded();
+        // A node that saved a map without sentinels would never get another one.
+        if (!controlLink.hasConfiguredSentinels() && !sentinelHosting.hasOwnSentinelListedItself()) {
+            return null;
+        }
+        var reply = controlLink.proposeAndWait(Proposal.newBuilder()
+                .setAdopt(AdoptMap.newBuilder().setMap(map))
+                .build());
+        return reply.getAccepted() ? null : reply.getReason();
+    }
+
+    /// Uses the map of a cluster that has this node.
+    ///
+    /// @return null on success, otherwise the reason of the failure
+    public @Nullable String enterCluster(ClusterMap map) {
         try {
             sentinelHosting.deleteFormerRaftLog(map);
         } catch (IOException e) {
@@ -475,6 +514,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     private <R> void runAndReply(StreamObserver<R> replies, WaitingCall<R> call) {
         try {
+            if (servingState.isConverting()) {
+                throw new IOException(CONVERTING_ERROR);
+            }
             if (!sentinelWaitPermits.tryAcquire(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException("the node is still waiting for its sentinels, try again");
             }
@@ -524,6 +566,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     @Nullable
     String changeOwnSlots(List<SlotRange> slots, boolean isRemoval)
             throws IOException, InterruptedException, ExecutionException {
+        if (servingState.isConverting()) {
+            return CONVERTING_ERROR;
+        }
         if (!controlLink.isInCluster() && !controlLink.hasConfiguredSentinels()) {
             var refusal = controlLink.awaitSentinelReplacement(); // a draft would end the sentinel
             if (refusal != null) {

@@ -169,7 +169,7 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// Sets the host at which other nodes reach this node. Changes nothing if the configuration sets it.
-    synchronized void setOwnHostIfUnknown(String host) {
+    public synchronized void setOwnHostIfUnknown(String host) {
         if (ownNode.getHost().isEmpty() && HostAndPort.isValid(host, 0)) {
             ownNode = ownNode.toBuilder().setHost(host).build();
         }

@@ -209,25 +209,38 @@ public final class SentinelHosting implements AutoCloseable {
         for (var sentinelAddress : otherSentinelAddresses(knownMap).stream()
                 .limit(SENTINELS_ASKED_FOR_MAP_MAX)
                 .toList()) {
-            var channel = peerChannels
-                    .builderFor(sentinelAddress.host(), sentinelAddress.port())
-                    .build();
             try {
-                var sentinelMap = ControlGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(REPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                        .getMap(GetMapRequest.getDefaultInstance());
+                var sentinelMap = fetchMap(sentinelAddress);
                 if (sentinelMap.getVersion() > newestMap.getVersion()
                         && !(controlLink.isInCluster() && controlLink.isOfAnotherCluster(sentinelMap))) {
                     MapCheck.validateAndEstimateHeapBytes(sentinelMap);
                     newestMap = sentinelMap;
                 }
-            } catch (StatusRuntimeException | IllegalArgumentException noMap) {
-                // The other sentinel is starting as well, is down, or has a map that this node cannot use.
-            } finally {
-                channel.shutdownNow();
+            } catch (IllegalArgumentException unusableMap) {
+                // Another sentinel may have a map that this node can use.
             }
         }
         return newestMap;
+    }
+
+    /// Returns an empty map if the sentinel is starting or down.
+    private ClusterMap fetchMap(HostAndPort sentinel) {
+        var channel = peerChannels.builderFor(sentinel.host(), sentinel.port()).build();
+        try {
+            return ControlGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(REPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .getMap(GetMapRequest.getDefaultInstance());
+        } catch (StatusRuntimeException noMap) {
+            return ClusterMap.getDefaultInstance();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /// Whether the sentinel in this node is in its own map. It is asked, because it sends no map that has no nodes.
+    boolean hasOwnSentinelListedItself() {
+        return SentinelAddresses.ofEmbeddedSentinel(controlLink.ownNode())
+                .anyMatch(address -> isListedAsSentinel(fetchMap(address), controlLink.ownNode()));
     }
 
     static boolean isListedAsSentinel(ClusterMap map, NodeEntry node) {

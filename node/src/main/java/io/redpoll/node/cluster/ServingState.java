@@ -85,6 +85,7 @@ public final class ServingState {
     private volatile Endpoint preferredEndpoint = Endpoint.IP;
     private volatile ClusterDownConfig clusterDownConfig = ClusterDownConfig.DEFAULT;
     private final Departures recentDepartures = new Departures();
+    private volatile boolean isConverting;
     private volatile String masterAddress = "";
     private volatile long lastImportConfirmedAtNs = System.nanoTime() - Departures.MAP_PROPAGATION_NS_MAX;
 
@@ -161,6 +162,16 @@ public final class ServingState {
         if (!isClusterEnabled) {
             throw CommandException.CLUSTER_DISABLED;
         }
+    }
+
+    /// Whether this node has started on the directory of a Redis Cluster node, and is not in that cluster yet. It must
+    /// neither enter another cluster nor lose its data meanwhile.
+    public boolean isConverting() {
+        return isConverting && slotMap.node(slotMap.ownNodeId()) == null;
+    }
+
+    public void setConverting(boolean isConverting) {
+        this.isConverting = isConverting;
     }
 
     public SlotMap slotMap() {

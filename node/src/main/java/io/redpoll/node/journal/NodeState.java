@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 
@@ -40,9 +41,9 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
     ///
     /// @throws JournalException if the file is damaged: a node that forgot its promises must not rejoin its shard
     public static NodeState readOrCreate(Path directory, Disk disk, RandomGenerator random) throws IOException {
-        var path = directory.resolve(FILE_NAME);
-        if (disk.exists(path)) {
-            return read(path, disk);
+        var saved = readIfExists(directory, disk);
+        if (saved.isPresent()) {
+            return saved.get();
         }
         var idBytes = new byte[20];
         random.nextBytes(idBytes);
@@ -50,6 +51,12 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
         disk.createDirectories(directory);
         state.save(directory, disk);
         return state;
+    }
+
+    /// Like [#readOrCreate], but creates nothing.
+    public static Optional<NodeState> readIfExists(Path directory, Disk disk) throws IOException {
+        var path = directory.resolve(FILE_NAME);
+        return disk.exists(path) ? Optional.of(read(path, disk)) : Optional.empty();
     }
 
     public NodeState withShardId(String id) {

@@ -8,6 +8,7 @@ import static io.redpoll.node.command.Flag.STALE;
 import static io.redpoll.node.error.CommandException.CLUSTER_DISABLED;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 
+import io.redpoll.node.cluster.ClusterMeetService;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -120,6 +121,9 @@ public final class ResetCommands implements Family {
     }
 
     private @Nullable String refusalIfKeysRemain() {
+        if (localDataset.servingState().isConverting()) {
+            return ClusterMeetService.CONVERTING_ERROR;
+        }
         if (masterState.isMaster()) {
             return deleteLeftoverKeys.apply(RoleChanges.RESET_WITH_KEYS_ERROR);
         }

@@ -33,7 +33,10 @@ public enum Right {
                 };
             case "redpoll.shard.Replication", "redpoll.shard.Backup" -> REPLICATION;
             case "redpoll.shard.SlotBalance" -> FAILOVER;
-            case "redpoll.shard.SlotReceiver", "redpoll.control.Joining", "redpoll.control.Bus" -> CLUSTER;
+            case "redpoll.shard.SlotReceiver",
+                    "redpoll.control.Joining",
+                    "redpoll.control.Conversion",
+                    "redpoll.control.Bus" -> CLUSTER;
             case "redpoll.control.Control",
                     "redpoll.sentinel.Peers",
                     "redpoll.sentinel.Attachment",
