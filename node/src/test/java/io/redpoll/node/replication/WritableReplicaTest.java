@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
+import io.redpoll.node.config.EffectOf;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.server.LogWatch;
 import io.redpoll.testing.Await;
@@ -108,6 +109,7 @@ class WritableReplicaTest {
     }
 
     @Test
+    @EffectOf("replica-read-only")
     void configSetSwitchesWritesOffAndOn() throws IOException {
         startReplica();
 
