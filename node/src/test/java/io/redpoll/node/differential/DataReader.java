@@ -13,14 +13,20 @@ final class DataReader {
     /// The servers are started with this many databases.
     static final int DATABASES = 3;
 
-    /// Lua cannot return an integer near 2^63, so later times are shown as 2^53.
+    /// Lua cannot return an integer near 2^63, so later times and greater delivery counts are shown as 2^53.
     static final String SCRIPT = """
+            local function capped(value)
+              if type(value) == 'table' then
+                for i, item in ipairs(value) do value[i] = capped(item) end
+              end
+              return type(value) == 'number' and math.min(value, 2^53) or value
+            end
             local read = {
               string = function(key) return redis.call('GET', key) end,
               list = function(key) return redis.call('LRANGE', key, 0, -1) end,
               set = function(key) return redis.call('SMEMBERS', key) end,
               zset = function(key) return redis.call('ZRANGE', key, 0, -1, 'WITHSCORES') end,
-              stream = function(key) return redis.call('XINFO', 'STREAM', key, 'FULL', 'COUNT', 0) end,
+              stream = function(key) return capped(redis.call('XINFO', 'STREAM', key, 'FULL', 'COUNT', 0)) end,
               array = function(key)
                 local all = redis.call('ARSCAN', key, 0, '18446744073709551614')
                 for _, element in ipairs(all) do element[1] = tostring(element[1]) end

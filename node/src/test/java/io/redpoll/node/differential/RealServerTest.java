@@ -77,6 +77,18 @@ class RealServerTest {
             XDEL x1 2-1
             XAUTOCLAIM x1 ga ca 0 -
             XINFO CONSUMERS x1 ga
+            """,
+            """
+            XADD x1 1-1 a 1
+            XADD x1 2-1 a 1
+            XADD x1 3-1 a 1
+            XGROUP CREATE x1 ga 0
+            XREADGROUP GROUP ga ca COUNT 1 STREAMS x1 >
+            XTRIM x1 MAXLEN 1
+            XREADGROUP GROUP ga ca STREAMS x1 >
+            XGROUP CREATE x1 gb 3-1 ENTRIESREAD 5
+            XSETID x1 4-1 ENTRIESADDED 1
+            XREAD STREAMS x1 +
             """);
 
     /// The first failure of each kind.
