@@ -38,8 +38,8 @@ public final class StreamPendingCommands implements Family {
 
     /// Replies with the number of pending entries, the lowest and the highest id, and each consumer's name and
     /// number of pending entries. With a range, replies with an array: for each entry its id, its consumer, the
-    /// milliseconds since its last delivery, and how often it was delivered. A released entry has an empty consumer
-    /// and −1 milliseconds, and passes any IDLE.
+    /// milliseconds since its last delivery, and how often it was delivered. A released entry has an empty
+    /// consumer and −1 milliseconds, and passes any IDLE.
     void xpending(Call call) {
         boolean isExtendedForm = call.count() > 3;
         long minIdleMs = 0;

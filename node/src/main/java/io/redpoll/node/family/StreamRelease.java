@@ -7,8 +7,8 @@ import io.redpoll.node.store.stream.StreamGroup;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
 
-/// The arguments of XNACK after the group, and their effect: pending entries lose their consumer, so that any other
-/// can claim them at once.
+/// The arguments of XNACK after the group, and their effect: pending entries lose their consumer, so that any
+/// other can claim them at once.
 final class StreamRelease {
     private static final long NO_RETRY_COUNT = -1;
 

@@ -76,8 +76,8 @@ final class PendingTable implements AutoCloseable {
         return id;
     }
 
-    /// Assigns an entry to a consumer or to the released ones; returns false if the entry does not exist or is already
-    /// assigned. Leaves the reader where it was.
+    /// Assigns an entry to a consumer or to the released ones; returns false if the entry does not exist or is
+    /// already assigned. Leaves the reader where it was.
     boolean tryAssign(StreamId id) throws RdbException {
         long savedPosition = reader.position();
         boolean isAssigned = entryCount > 0 && tryAssignInRow(id, findRow(id));

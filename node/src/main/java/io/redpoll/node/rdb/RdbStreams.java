@@ -8,8 +8,8 @@ import io.redpoll.node.store.stream.StreamGroup;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.node.store.stream.StreamProducers;
 
-/// Writes streams in the format of RDB files; [RdbStreamReader] reads them. The format, with the additions of later
-/// versions of Redis (rdb.c):
+/// Writes streams in the format of RDB files; [RdbStreamReader] reads them. The format, with the additions of
+/// later versions of Redis (rdb.c):
 ///
 /// ```
 /// n chunks: id · listpack

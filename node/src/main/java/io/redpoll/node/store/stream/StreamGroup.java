@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// 32  long  pending entries: the root of a [CountedTree] from ids to records of [PendingEntries]
 /// 40  long  consumers: [NamedBlocks] of [StreamConsumer], or 0
 /// 48  long  no pending entry was delivered before this time, except for deleted ones; in milliseconds since 1970
-/// 56  long  released entries: the root of a [CountedTree] from the order of release to records of [PendingEntries]
+/// 56  long  released entries: the root of a [CountedTree] from their order to records of [PendingEntries]
 /// ```
 public final class StreamGroup {
     /// Receives the released entries of a group.
