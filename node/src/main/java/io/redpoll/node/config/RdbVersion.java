@@ -10,6 +10,9 @@ public enum RdbVersion {
     /// 8.6.
     AUTO("auto", "REDIS", 10, FieldTimes.REDIS),
 
+    /// For Redis 6.2.
+    REDIS_6_2("9", "REDIS", 9, FieldTimes.NONE),
+
     /// For Redis 7.0 and Valkey 7.2.
     REDIS_7_0("10", "REDIS", 10, FieldTimes.NONE),
 
@@ -85,6 +88,11 @@ public enum RdbVersion {
     /// Whether streams contain pending entries without a consumer (XNACK), as of Redis 8.8.
     public boolean storesReleasedStreamEntries() {
         return this == AUTO || this == REDIS_8_8;
+    }
+
+    /// Whether the format has functions, listpacks as values, and the counters of streams, as of Redis 7.0.
+    public boolean hasRedis7Features() {
+        return this != REDIS_6_2;
     }
 
     /// Whether streams store when each consumer was last active, as of Redis 7.2.

@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Converts a snapshot to an RDB file, without the checksum at its end.
@@ -30,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// The file is the concatenation of all pieces. The thread that runs the snapshot has one buffer, and all other threads
 /// share two more, so that they wait only for each other. The snapshot's thread takes pieces from all buffers.
 final class RdbSnapshotEncoder implements SnapshotEncoder {
+    private static final Logger LOG = Logger.getLogger(RdbSnapshotEncoder.class.getName());
+
     private static final int NO_DATABASE = -1;
 
     /// Somewhat more than the usual size of a piece.
@@ -220,6 +224,13 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         writeAuxField("aof-base", aofRewrite != null ? "1" : "0");
         if (!savedPositionText.isEmpty()) {
             writeAuxField(SavedPosition.AUX_FIELD_NAME, savedPositionText);
+        }
+        if (!librarySources.isEmpty() && !version.hasRedis7Features()) {
+            LOG.log(
+                    Level.WARNING,
+                    "The RDB file lacks {0} libraries of functions: the format that rdb-version selects cannot store them",
+                    Integer.toString(librarySources.size()));
+            return;
         }
         for (var library : librarySources) {
             writer.writeByte(RdbOpcode.FUNCTION_LIBRARY);

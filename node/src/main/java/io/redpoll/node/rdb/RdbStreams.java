@@ -44,9 +44,11 @@ final class RdbStreams {
         });
         writer.writeLength(stream.length());
         writeLengthEncodedId(stream.lastId(), writer);
-        writeLengthEncodedId(stream.firstId(), writer);
-        writeLengthEncodedId(stream.maxDeletedId(), writer);
-        writer.writeLength(stream.entriesAdded());
+        if (rdbType != RdbType.STREAM) {
+            writeLengthEncodedId(stream.firstId(), writer);
+            writeLengthEncodedId(stream.maxDeletedId(), writer);
+            writer.writeLength(stream.entriesAdded());
+        }
         writer.writeLength(stream.groupCount());
         for (int i = 0; i < stream.groupCount(); i++) {
             writeConsumerGroup(stream.group(i), rdbType, writer);
@@ -66,6 +68,9 @@ final class RdbStreams {
         }
         if (version.storesStreamProducerIds() && stream.producers() != null) {
             return RdbType.STREAM_4;
+        }
+        if (!version.hasRedis7Features()) {
+            return RdbType.STREAM;
         }
         return version.storesConsumerActiveTime() ? RdbType.STREAM_3 : RdbType.STREAM_2;
     }
@@ -97,7 +102,9 @@ final class RdbStreams {
     private static void writeConsumerGroup(StreamGroup group, int rdbType, RdbWriter writer) {
         writer.writeString(group.name());
         writeLengthEncodedId(group.lastDeliveredId(), writer);
-        writer.writeLength(group.entriesRead());
+        if (rdbType != RdbType.STREAM) {
+            writer.writeLength(group.entriesRead());
+        }
         writer.writeLength(group.pendingCount());
         for (var pending = group.pendingEntries(); pending.next(); ) {
             writeRawId(pending.idMs(), pending.idSeq(), writer);

@@ -362,7 +362,7 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Writes a value that is not a string: the number of its type, then its content.
     public void writeCollection(ElementIterator value) {
-        var packed = value.packedValue();
+        var packed = version.hasRedis7Features() ? value.packedValue() : null;
         switch (value.type()) {
             case Type.HASH -> {
                 if (packed != null) {

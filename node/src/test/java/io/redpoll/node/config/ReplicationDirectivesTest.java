@@ -75,6 +75,15 @@ class ReplicationDirectivesTest {
     }
 
     @Test
+    @EffectOf("replica-read-only")
+    void replicaAcceptsWrites() throws IOException {
+        replica.replicate(master);
+        assertTrue(replica.ask("SET k v").startsWith("-READONLY"));
+        replica.set("replica-read-only no");
+        assertEquals("+OK", replica.ask("SET k v"));
+    }
+
+    @Test
     @EffectOf("replica-on-master-data-loss")
     void replicaRefusesAMasterThatHasLostItsData() throws IOException {
         replica.replicate(master);

@@ -1,5 +1,6 @@
 package io.redpoll.node.replication.psync;
 
+import static io.redpoll.node.replication.psync.ReplicaVersion.REDIS_7_0;
 import static io.redpoll.node.replication.psync.ReplicaVersion.REDIS_7_4;
 import static io.redpoll.node.replication.psync.ReplicaVersion.REDIS_8_0;
 import static io.redpoll.node.replication.psync.ReplicaVersion.REDIS_8_6;
@@ -123,7 +124,9 @@ final class CommandTranslator {
             case "ARDEL", "ARDELRANGE", "ARINSERT", "ARMSET", "ARRING", "ARSEEK", "ARSET" ->
                 before(REDIS_8_8, this::skipIfUnknown);
             case "RESTORE", "RESTORE-ASKING" -> payloads()::restore;
-            case "FUNCTION" -> command.at(1).is("RESTORE") ? this::functionRestore : null;
+            case "XGROUP" -> before(REDIS_7_0, streams()::xgroup);
+            case "XSETID" -> before(REDIS_7_0, streams()::xsetid);
+            case "FUNCTION" -> this::function;
             default -> REDIS_7_0_COMMANDS.contains(name) ? null : this::skipIfUnknown;
         };
     }
@@ -149,8 +152,14 @@ final class CommandTranslator {
         return new RestoreTranslation(out, version, log);
     }
 
-    private void functionRestore(JournalledCommand command) {
-        payloads().copyWithAcceptedFooter(command, 2);
+    private void function(JournalledCommand command) {
+        if (version.isBefore(REDIS_7_0)) {
+            log.warn("functions", "lacks them; with rdb-version 9, no replica gets them");
+        } else if (command.at(1).is("RESTORE")) {
+            payloads().copyWithAcceptedFooter(command, 2);
+        } else {
+            out.copy(command);
+        }
     }
 
     private void bitop(JournalledCommand command) {

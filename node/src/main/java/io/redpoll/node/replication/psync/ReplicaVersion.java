@@ -6,6 +6,7 @@ import io.redpoll.node.session.ReplicaIntroduction;
 
 /// The oldest server that a replica may be. Each understands the commands of those before it.
 enum ReplicaVersion {
+    REDIS_6_2(9, 15, 15),
     REDIS_7_0(10, 19, 21),
     REDIS_7_4(11, 21, 25),
 
@@ -39,8 +40,9 @@ enum ReplicaVersion {
         if (handshake.wantsEarlyFullResyncReply()) {
             return REDPOLL;
         }
-        var byHandshake = handshake.isValkey9OrLater() || handshake.isRedis8OrLater() ? REDIS_8_0 : REDIS_7_0;
+        var byHandshake = handshake.isValkey9OrLater() || handshake.isRedis8OrLater() ? REDIS_8_0 : REDIS_6_2;
         var byFormat = switch (rdbVersion) {
+            case REDIS_6_2 -> REDIS_6_2;
             case AUTO, REDIS_7_0, REDIS_7_2 -> REDIS_7_0;
             case REDIS_7_4 -> REDIS_7_4;
             case VALKEY_9 -> REDIS_8_0;

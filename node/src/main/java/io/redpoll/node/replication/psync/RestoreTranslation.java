@@ -17,12 +17,12 @@ import java.util.function.IntFunction;
 
 /// Writes RESTORE and FUNCTION RESTORE for replicas that would refuse the payload, which may be from any server.
 record RestoreTranslation(CommandOutput out, ReplicaVersion version, TranslationLog log) {
-    private static final short OLDEST_VERSION = (short) ReplicaVersion.REDIS_7_0.payloadVersionMax;
+    private static final short OLDEST_VERSION = (short) ReplicaVersion.REDIS_6_2.payloadVersionMax;
     private static final Slice OLDEST_VERSION_BYTES = Slice.of(new byte[] {(byte) OLDEST_VERSION, 0});
     private static final int MODULE_TYPE = 7;
 
-    /// The RDB types after Redis 7.0 that hold sets, hashes or streams.
-    private static final Set<Integer> REBUILDABLE_TYPES = Set.of(20, 21, 22, 24, 25, 26, 27);
+    /// The RDB types after Redis 6.2, without arrays.
+    private static final Set<Integer> REBUILDABLE_TYPES = Set.of(16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27);
 
     /// `RESTORE key time payload [option …]`, in which the time is absolute.
     void restore(JournalledCommand command) {
@@ -124,25 +124,27 @@ record RestoreTranslation(CommandOutput out, ReplicaVersion version, Translation
                         .word("x")
                         .word("y");
             }
-            out.begin("XSETID", 6)
-                    .word(key)
-                    .word(lastId.toString())
-                    .word("ENTRIESADDED")
-                    .word(entriesAdded)
-                    .word("MAXDELETEDID")
-                    .word(maxDeletedId.toString());
+            out.begin("XSETID", hasCounters() ? 6 : 2).word(key).word(lastId.toString());
+            if (hasCounters()) {
+                out.word("ENTRIESADDED").word(entriesAdded).word("MAXDELETEDID").word(maxDeletedId.toString());
+            }
         }
 
         @Override
         public void onConsumerGroup(Slice name, StreamId lastDeliveredId, long entriesRead) {
             groupName = name.toBytes();
-            out.begin("XGROUP", 6)
+            out.begin("XGROUP", hasCounters() ? 6 : 4)
                     .word("CREATE")
                     .word(key)
                     .word(name)
-                    .word(lastDeliveredId.toString())
-                    .word("ENTRIESREAD")
-                    .word(entriesRead);
+                    .word(lastDeliveredId.toString());
+            if (hasCounters()) {
+                out.word("ENTRIESREAD").word(entriesRead);
+            }
+        }
+
+        private boolean hasCounters() {
+            return !version.isBefore(ReplicaVersion.REDIS_7_0);
         }
 
         @Override
@@ -193,12 +195,12 @@ record RestoreTranslation(CommandOutput out, ReplicaVersion version, Translation
 
         @Override
         public void onListElement(Slice element) {
-            throw notRebuildable();
+            out.begin("RPUSH", 2).word(key).word(element);
         }
 
         @Override
         public void onSortedSetMember(Slice member, double score) {
-            throw notRebuildable();
+            out.begin("ZADD", 3).word(key).word(Double.toString(score)).word(member);
         }
 
         @Override
@@ -207,7 +209,7 @@ record RestoreTranslation(CommandOutput out, ReplicaVersion version, Translation
         }
 
         private static IllegalStateException notRebuildable() {
-            return new IllegalStateException("the payload is not a set, a hash or a stream");
+            return new IllegalStateException("the payload is not a collection");
         }
     }
 }

@@ -2,7 +2,7 @@ package io.redpoll.node.replication.psync;
 
 import io.redpoll.platform.bytes.Slice;
 
-/// Writes the commands on streams of Redis 8.2 for older replicas. That version has added the policies KEEPREF,
+/// Writes the newer commands on streams for older replicas. Redis 8.2 has added the policies KEEPREF,
 /// DELREF and ACKED for the entries that consumer groups refer to.
 record StreamTranslation(CommandOutput out) {
     private static final int IDS_PER_SCRIPT_MAX = 1_000;
@@ -52,6 +52,21 @@ record StreamTranslation(CommandOutput out) {
         boolean hasPolicy() {
             return !policy.isEmpty();
         }
+    }
+
+    /// Leaves out ENTRIESREAD, which Redis 6.2 does not know.
+    void xgroup(JournalledCommand command) {
+        boolean createsStream = command.indexOf("MKSTREAM", 5, command.count()) > 0;
+        int wordCount = Math.min(5, command.count());
+        out.beginWords(wordCount + (createsStream ? 1 : 0)).words(command, 0, wordCount);
+        if (createsStream) {
+            out.word("MKSTREAM");
+        }
+    }
+
+    /// Leaves out the options, which Redis 6.2 does not know.
+    void xsetid(JournalledCommand command) {
+        out.beginWords(3).words(command, 0, 3);
     }
 
     void xadd(JournalledCommand command) {

@@ -9,6 +9,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Families;
+import io.redpoll.node.persistence.AllKinds;
 import io.redpoll.node.server.LogWatch;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -56,7 +57,7 @@ class OlderReplicaTest {
             XACK s two 2 9 10
             """.lines().toList();
 
-    /// Every write that Redis 7.0 lacks, and every such option.
+    /// Every write that Redis 7.0 lacks, every such option, and some that Redis 6.2 lacks.
     private static final List<String> NEWER_WRITES = """
             SET a x IFEQ abc
             SET a x IFNE other GET PX 90000000
@@ -113,6 +114,10 @@ class OlderReplicaTest {
             XNACK s one SILENT IDS 2 1 2
             XNACK s one FATAL IDS 1 9
             XNACK s one FAIL IDS 2 1 11 RETRYCOUNT 7 FORCE
+            XSETID s 20 ENTRIESADDED 9 MAXDELETEDID 3
+            XGROUP CREATE s three $ MKSTREAM ENTRIESREAD 2
+            PEXPIREAT a 4102444800000 NX
+            ZMPOP 1 y MIN COUNT 1
             XCFGSET s IDMP-DURATION 10
             XIDMPRECORD s producer 1 9
             XREADGROUP GROUP one carol CLAIM 0 STREAMS s >
@@ -127,7 +132,7 @@ class OlderReplicaTest {
     Path directory;
 
     @ParameterizedTest
-    @EnumSource(names = {"REDIS_7_0", "REDIS_7_4", "REDIS_8_8", "VALKEY_9_1"})
+    @EnumSource(names = {"REDIS_6_2", "REDIS_7_0", "REDIS_7_4", "REDIS_8_8", "VALKEY_9_1"})
     void newerWritesHaveTheSameEffect(ServerRelease release) throws IOException {
         try (var pair = new Pair(release)) {
             for (var write : NEWER_WRITES) {
@@ -228,8 +233,35 @@ class OlderReplicaTest {
     }
 
     @Test
-    void payloadsOfNewerServersAreRestored() throws IOException {
-        try (var pair = new Pair(ServerRelease.REDIS_7_0);
+    void redis6LoadsTheSnapshotWithRdbVersion9() throws IOException {
+        try (var log = new LogWatch();
+                var node = TestServers.start("--rdb-version", "9");
+                var master = new RespClient(node.port())) {
+            AllKinds.fill(master);
+            RedisReplicaTest.write(master);
+            try (var server = ServerRelease.REDIS_6_2.start(directory, "--replicaof", "127.0.0.1", "" + node.port());
+                    var replica = new RespClient(server.port())) {
+                Await.infoContains(replica, "replication", "master_link_status:up");
+
+                for (var read : List.of(
+                        "DBSIZE",
+                        "XRANGE stream:odd - +",
+                        "XPENDING stream:odd readers",
+                        "ZRANGE sorted:packed 0 -1",
+                        "LRANGE list:short 0 -1",
+                        "HGET hash:packed f2",
+                        "SCARD set:numbers")) {
+                    assertEquals(master.ask(read), replica.ask(read), read);
+                }
+                assertTrue(log.text().contains("The RDB file lacks 1 libraries"), log.text());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REDIS_6_2", "REDIS_7_0"})
+    void payloadsOfNewerServersAreRestored(ServerRelease release) throws IOException {
+        try (var pair = new Pair(release);
                 var newer = ServerRelease.REDIS_8_8.start(directory);
                 var source = RespClient.latin1(newer.port(), 20_000)) {
             for (var command : FIXTURE) {
@@ -251,17 +283,19 @@ class OlderReplicaTest {
 
     /// A node and the real server that follows it.
     private final class Pair implements AutoCloseable {
-        private final Node node = TestServers.start();
+        private final Node node;
         private final RedisServer server;
-        private final RespClient master = RespClient.latin1(node.port(), 20_000);
+        private final RespClient master;
         private final RespClient replica;
-        private final boolean hasFieldExpiry;
+        private final ServerRelease release;
 
         Pair(ServerRelease release) throws IOException {
+            this.release = release;
+            node = TestServers.start("--rdb-version", release == ServerRelease.REDIS_6_2 ? "9" : "auto");
+            master = RespClient.latin1(node.port(), 20_000);
             server = release.start(
-                    Files.createTempDirectory(directory, "replica"), "--replicaof", "127.0.0.1 " + node.port());
+                    Files.createTempDirectory(directory, "replica"), "--replicaof", "127.0.0.1", "" + node.port());
             replica = RespClient.latin1(server.port(), 20_000);
-            hasFieldExpiry = release != ServerRelease.REDIS_7_0;
             Await.infoContains(replica, "replication", "master_link_status:up");
         }
 
@@ -290,13 +324,16 @@ class OlderReplicaTest {
                     client.ask("ZRANGE y 0 -1 WITHSCORES"),
                     client.ask("XRANGE s - +")));
             for (var key : List.of("a", "d", "n", "h", "s")) {
-                replies.add(client.ask("PEXPIRETIME " + key));
+                replies.add(
+                        release == ServerRelease.REDIS_6_2
+                                ? client.ask("TTL " + key).replaceAll(":\\d+", "expires")
+                                : client.ask("PEXPIRETIME " + key));
             }
             for (var group : List.of("one", "two")) {
                 var pending = client.ask("XPENDING s " + group + " - + 10");
                 replies.add(pending.replaceAll(":-?\\d+, :", ":")); // without the idle times
             }
-            if (hasFieldExpiry) {
+            if (release.compareTo(ServerRelease.REDIS_7_4) >= 0) {
                 replies.add(client.ask("HPEXPIRETIME h FIELDS 5 f g i j k"));
             }
             return replies;
