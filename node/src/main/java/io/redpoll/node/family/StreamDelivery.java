@@ -5,6 +5,7 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.PendingEntries;
 import io.redpoll.node.store.stream.StreamConsumer;
 import io.redpoll.node.store.stream.StreamEntries;
 import io.redpoll.node.store.stream.StreamGroup;
@@ -153,10 +154,10 @@ final class StreamDelivery {
             entry.next();
             replyWithDeliveryInfo(entry, nowMs - pending.deliveredMs(), pending.deliveryCount());
             var id = pending.id();
-            stream.groups()
-                    .recordDelivery(group, readingConsumer, id.ms(), id.seq(), nowMs, pending.deliveryCount() + 1);
+            long deliveryCount = PendingEntries.nextDeliveryCount(pending.deliveryCount());
+            stream.groups().recordDelivery(group, readingConsumer, id.ms(), id.seq(), nowMs, deliveryCount);
             readingConsumer.setActiveTimeMs(nowMs);
-            journalClaim(id, nowMs, pending.deliveryCount() + 1);
+            journalClaim(id, nowMs, deliveryCount);
             claimedCount++;
         }
         boolean hasReachedLimit =

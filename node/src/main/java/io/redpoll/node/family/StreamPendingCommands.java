@@ -13,6 +13,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Streams;
+import io.redpoll.node.store.stream.PendingEntries;
 import io.redpoll.node.store.stream.StreamGroup;
 import io.redpoll.node.store.stream.StreamId;
 import io.redpoll.platform.bytes.Slice;
@@ -254,7 +255,7 @@ public final class StreamPendingCommands implements Family {
         if (options.retryCount != NO_RETRY_COUNT) {
             deliveryCount = options.retryCount;
         } else if (!options.repliesIdsOnly) {
-            deliveryCount++;
+            deliveryCount = PendingEntries.nextDeliveryCount(deliveryCount);
         }
         assignToConsumer(
                 call, stream, group, delivery, id, options.deliveryTimeMs, deliveryCount, options.repliesIdsOnly);
@@ -452,7 +453,9 @@ public final class StreamPendingCommands implements Family {
                         delivery,
                         id,
                         nowMs,
-                        pending.deliveryCount() + (repliesIdsOnly ? 0 : 1),
+                        repliesIdsOnly
+                                ? pending.deliveryCount()
+                                : PendingEntries.nextDeliveryCount(pending.deliveryCount()),
                         repliesIdsOnly);
                 repliedCount++;
                 remainingCount--;

@@ -53,6 +53,24 @@ class StreamReleaseTest {
     }
 
     @Test
+    void fatalEntryKeepsItsDeliveryCount() {
+        transcriptOfOurs(FOUR_PENDING_OF_FIVE + """
+                > XNACK s g FATAL IDS 1 1
+                < :1
+                > XCLAIM s g d 0 1
+                < [[$1-0, [$a, $1]]]
+                > XREADGROUP GROUP g d STREAMS s 0
+                < …1-0…
+                > XAUTOCLAIM s g d 0 0 COUNT 1
+                < [$2-0, [[$1-0, [$a, $1]]], []]
+                > XNACK s g FAIL IDS 1 1
+                < :1
+                > XPENDING s g - + 1
+                < [[$1-0, $, :-1, :9223372036854775807]]
+                """);
+    }
+
+    @Test
     void wrongArgumentsChangeNothing() {
         transcriptOfOurs(FOUR_PENDING_OF_FIVE + """
                 > XNACK s none BAD IDS 1 1

@@ -165,9 +165,14 @@ public final class PendingEntries {
         return deliveryCount(recordAddress());
     }
 
+    /// The count after another delivery. The maximum, with which XNACK marks an entry as fatal, stays.
+    public static long nextDeliveryCount(long deliveryCount) {
+        return deliveryCount == Long.MAX_VALUE ? deliveryCount : deliveryCount + 1;
+    }
+
     /// Records another delivery to the same consumer.
     void recordRedelivery(long nowMs) {
-        writeRecord(recordAddress(), consumerBlock(recordAddress()), nowMs, deliveryCount() + 1);
+        writeRecord(recordAddress(), consumerBlock(recordAddress()), nowMs, nextDeliveryCount(deliveryCount()));
     }
 
     long recordAddress() {
