@@ -38,7 +38,7 @@ record OriginalFiles(Disk disk, JournalConfig config, Path rdbPath) {
 
     private void keep() throws IOException {
         var rdbFiles = isForeignRdb() ? List.of(rdbPath) : List.<Path>of();
-        var logFiles = config.isAofEnabled() ? Manifest.listForeignFiles(disk, config) : List.<Path>of();
+        var logFiles = Manifest.listForeignFiles(disk, config); // also if the log is off: CONFIG SET may turn it on
         var all = new ArrayList<>(rdbFiles);
         all.addAll(logFiles);
         if (all.isEmpty()) {

@@ -122,9 +122,9 @@ public final class Recovery implements AutoCloseable {
             new OutdatedMark(appendOnlyFile.config(), disk).writeOrWarn(shardId.get());
             if (disk.exists(rdbConfig.rdbPath())) {
                 loader.loadRdb(rdbConfig, keyspace);
-                originals.keepOrWarn();
                 rdbPositions.resumeJournalAtLoadedPosition();
             }
+            originals.keepOrWarn();
             return null;
         }
         var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, rdbConfig.rdbPath());

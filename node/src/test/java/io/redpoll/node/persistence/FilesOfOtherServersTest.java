@@ -70,6 +70,19 @@ class FilesOfOtherServersTest {
     }
 
     @Test
+    void logOfAnotherServerIsKeptEvenIfAppendOnlyIsOff() throws IOException {
+        var log = Files.createDirectory(directory.resolve("appendonlydir"));
+        var write = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
+        Files.writeString(log.resolve("appendonly.aof.1.incr.aof"), write);
+        Files.writeString(log.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
+
+        start().close();
+
+        assertEquals(
+                write, Files.readString(directory.resolve("before-redpoll/appendonlydir/appendonly.aof.1.incr.aof")));
+    }
+
+    @Test
     void valkeyFieldExpiryAboveTheMaximumIsClamped() throws IOException {
         var file = new StringBuilder();
         var words = List.of("HSETEX", "h", "PXAT", Long.toString(1L << 62), "FIELDS", "1", "f", "v");
