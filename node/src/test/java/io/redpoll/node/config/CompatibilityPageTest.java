@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 /// Checks that `docs/compatibility.md` is up to date. The page is generated from our declarations and from the names
 /// that Redis and Valkey list in `COMMAND LIST` and `CONFIG GET *`, plus their hidden directives.
 class CompatibilityPageTest {
-    private static final String REDIS = "redis-8.6";
-    private static final String REDIS_OF_DIRECTIVES = "redis-8.8";
+    private static final String REDIS = "redis-8.8";
     private static final String VALKEY = "valkey-9.1";
 
     /// Maps a prefix of command names to the reason why these commands are missing.
@@ -48,9 +47,8 @@ class CompatibilityPageTest {
         return """
                 # Commands and directives of Redis and Valkey
 
-                Every command of Redis 8.6.3, every directive of Redis 8.8, both of Valkey 9.1.2, and what Redpoll does with
-                them. What works may differ in details: see [differences](differences.md). The declarations in the code
-                generate this page.
+                Every command and directive of Redis 8.8 and Valkey 9.1.2, and what Redpoll does with them. What works may
+                differ in details: see [differences](differences.md). The declarations in the code generate this page.
                 """;
     }
 
@@ -99,7 +97,7 @@ class CompatibilityPageTest {
     }
 
     private static String section(String title, String column, String resource, State state) throws IOException {
-        var redis = names(resource.equals("config") ? REDIS_OF_DIRECTIVES : REDIS, resource);
+        var redis = names(REDIS, resource);
         var valkey = names(VALKEY, resource);
         var all = new TreeSet<>(redis);
         all.addAll(valkey);

@@ -477,7 +477,7 @@ class AclCommandsTest {
     @Test
     void rulesMayNameEveryCommandOfRedisAndValkey() throws IOException {
         var names = new TreeSet<>(List.of("@json", "@search", "json.get", "ft.config|get", "sentinel|masters"));
-        for (var server : List.of("redis-7.0", "redis-8.6", "valkey-9.1")) {
+        for (var server : List.of("redis-7.0", "redis-8.8", "valkey-9.1")) {
             try (var in = Objects.requireNonNull(getClass().getResourceAsStream("/" + server + "/commands.txt"))) {
                 new String(in.readAllBytes(), StandardCharsets.UTF_8)
                         .lines()
