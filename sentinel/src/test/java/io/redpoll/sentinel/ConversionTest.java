@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.conversion.Conversion;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;
@@ -15,7 +16,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -163,6 +167,40 @@ class ConversionTest {
 
         await(lostReplica, "CLUSTER FAILOVER FORCE", "+OK");
         await(lostReplica, "GET a", "$1");
+    }
+
+    @Test
+    @Needs(TIME)
+    @Rotates
+    void lateSuccessorKeepsItsNewerDataWhileTheFormerMasterIsDown() throws Exception {
+        int former = stoppedNode("SET b old");
+        int successor = stoppedNode("SET b new");
+        int second = stoppedNode("PING");
+        int third = stoppedNode("PING");
+        var others = master(second, 2, "5001-10000") + "\n" + master(third, 3, "10001-16383");
+        for (int node : List.of(former, second, third)) {
+            start(
+                    node,
+                    master(former, 1, "0-5000"),
+                    replica(successor, former, 1).replace("slave", "slave,fail"),
+                    others);
+        }
+        await(former, "GET b", "$old");
+        await(second, "CLUSTER INFO", "cluster_known_nodes:4");
+        all.stopNode(former);
+
+        var warnings = new ConcurrentLinkedQueue<String>();
+        var log = Logger.getLogger(Conversion.class.getName());
+        log.setFilter(line -> warnings.add(Arrays.toString(line.getParameters())));
+        try {
+            start(successor, master(former, 1, ""), master(successor, 4, "0-5000"), others);
+            Await.until("the successor waits", () -> warnings.toString().contains("whose data is newer"));
+            all.startNode(former, "--cluster-enabled", "yes");
+            Await.until("it refuses to join", () -> warnings.toString().contains("this node had replaced"));
+        } finally {
+            log.setFilter(null);
+        }
+        assertEquals(":1", ask(successor, "DBSIZE"));
     }
 
     @Test

@@ -204,14 +204,19 @@ public final class Conversion extends ConversionGrpc.ConversionImplBase implemen
     private @Nullable String join(ClusterMap map) {
         MapCheck.validateAndEstimateHeapBytes(map);
         var shard = new SlotMap(map, ownId()).shardOfNode(ownId());
-        if (shard != null
-                && keyspace.keyCount(DATABASE) > 0
-                && survey.files().hasFileOf(shard.getMaster())
-                && ownFile().myself().supersedes(survey.files().lineOf(shard.getMaster()))) {
+        var own = ownFile().myself();
+        if (shard == null || shard.getMaster().equals(ownId()) || !own.isMaster() || keyspace.keyCount(DATABASE) == 0) {
+            return meetService.enterCluster(map);
+        }
+        var keptData = ". The data here is kept. To discard it and join, start this node without its RDB and"
+                + " append-only files";
+        if (!survey.files().hasFileOf(shard.getMaster())) {
+            return "waiting for the nodes.conf of " + describeNode(shard.getMaster())
+                    + ", the master of this shard, to know whose data is newer" + keptData;
+        }
+        if (own.supersedes(survey.files().lineOf(shard.getMaster()))) {
             return "this node had replaced " + describeNode(shard.getMaster())
-                    + " as master, but the cluster has started"
-                    + " with the older data of that node. The data here is kept. To discard it and join, start this"
-                    + " node without its RDB and append-only files";
+                    + " as master, but the cluster has started with the older data of that node" + keptData;
         }
         return meetService.enterCluster(map);
     }
