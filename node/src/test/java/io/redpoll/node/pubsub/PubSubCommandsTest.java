@@ -229,7 +229,7 @@ class PubSubCommandsTest {
         try (var peer = new RespClient(TestServers.nodePort())) {
             peer.ask("HELLO 3");
             peer.ask("SUBSCRIBE c");
-            assertEquals("$nil", peer.ask("GET k"));
+            assertEquals("$nil", peer.ask("GET missing-key-of-subscriber"));
             peer.send("PUBLISH c hi");
             assertEquals(":1", peer.read());
             assertEquals("[$message, $c, $hi]", peer.read());
