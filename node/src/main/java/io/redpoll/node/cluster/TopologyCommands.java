@@ -246,6 +246,9 @@ public final class TopologyCommands implements Family {
     /// The reply waits for the first synchronization with the master: see [FailoverReadiness].
     void replicate(Call call) {
         servingState.requireClusterEnabled();
+        if (call.count() > 3) {
+            throw CommandException.SYNTAX;
+        }
         var masterId = call.at(2).toString();
         if (servingState.slotMap().node(masterId) == null) {
             throw CommandException.error("Unknown node " + masterId);

@@ -60,6 +60,9 @@ public final class SlotMigrationCommands implements Family {
         if (!servingState.slotMap().isMaster()) {
             throw CommandException.error("CLUSTER MIGRATESLOTS is only for masters");
         }
+        if (call.count() < 7) {
+            throw CommandException.SYNTAX;
+        }
         boolean hasMaxRateOption = call.at(call.count() - 2).is("MAXRATE");
         long bytesPerSecondMax = hasMaxRateOption ? parseBytesPerSecond(call, call.count() - 1) : RateLimit.UNLIMITED;
         int rangesEndIndex = call.count() - (hasMaxRateOption ? 2 : 0);
