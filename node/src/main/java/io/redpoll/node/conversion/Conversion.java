@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Brings a node that has started on the directory of a Redis Cluster node into the same cluster.
 ///
-/// Each node asks all others again and again ([NodeSurvey]). They [choose a founder][FounderVote], which builds the
+/// Each node asks all others repeatedly ([NodeSurvey]). They [choose a founder][FounderVote], which builds the
 /// [map][ConvertedMap] and gives it to the sentinels. The others, also those that start much later, find that map in a
 /// reply and join. Until then a node serves no slots, and its data does not change.
 public final class Conversion extends ConversionGrpc.ConversionImplBase implements AutoCloseable {

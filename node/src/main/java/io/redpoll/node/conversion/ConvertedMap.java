@@ -107,8 +107,8 @@ final class ConvertedMap {
                 .addAllSlots(layout.slotsOf(formerMasterId)));
     }
 
-    /// A master that has started without keys, for example because only its replicas save files, gives way to the
-    /// replica with the most keys.
+    /// A master that has started without keys, for example because only its replicas save files, is replaced by
+    /// the replica with the most keys.
     private String chooseMaster(String formerMasterId, List<String> memberIds) {
         if (!running.containsKey(formerMasterId)
                 || keyCountOf(formerMasterId) > 0
