@@ -3,6 +3,7 @@ package io.redpoll.node.server;
 import io.redpoll.node.dispatch.LoopLimits;
 import io.redpoll.platform.time.ThreadCpuMeter;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// How long the requests of one client run before the event loop serves its other clients. Owned by that loop.
 ///
@@ -14,6 +15,10 @@ final class TimeSlice {
 
     /// What Redis reads at a time.
     private static final int SMALL_PIPELINE_BYTES_MAX = 16 * 1024;
+
+    /// Further CPU time that all small pipelines of the process share once, because the first ones load classes and
+    /// run in the interpreter.
+    private static final AtomicLong WARM_UP_CREDIT_NS = new AtomicLong(TimeUnit.MILLISECONDS.toNanos(200));
 
     private final ThreadCpuMeter overtimeMeter = new ThreadCpuMeter();
     private long beganNs;
@@ -49,7 +54,19 @@ final class TimeSlice {
             overtimeMeter.restart(); // only now, because most pipelines end before
             return false;
         }
-        wasInterrupted = !isSmallPipeline || overtimeMeter.usedNs() > LoopLimits.TRANSACTION_NS_MAX;
+        wasInterrupted = !isSmallPipeline || isOvertimeUsedUp();
         return wasInterrupted;
+    }
+
+    private boolean isOvertimeUsedUp() {
+        long usedNs = overtimeMeter.usedNs();
+        if (usedNs <= LoopLimits.TRANSACTION_NS_MAX) {
+            return false;
+        }
+        if (WARM_UP_CREDIT_NS.getAndUpdate(creditNs -> Math.max(0, creditNs - usedNs)) < usedNs) {
+            return true;
+        }
+        overtimeMeter.restart();
+        return false;
     }
 }
