@@ -2,7 +2,6 @@ package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.config.Behavior;
-import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Strings;
 
 /// Parses the commands that have the keyword FIELDS. The dialects differ in the order of arguments, in their errors,

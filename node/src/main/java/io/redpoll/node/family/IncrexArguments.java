@@ -2,7 +2,6 @@ package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.store.Strings;
 import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
 

@@ -3,10 +3,9 @@ package io.redpoll.node.replication;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replication.stream.LocalData;
-import io.redpoll.node.shard.ShardRole;
 
 /// Keeps snapshots and the append-only file consistent with the epochs that this node begins as the master. Used
-/// under the monitor of [ShardRole].
+/// under the monitor of `ShardRole`.
 public final class EpochPersistence {
     private final LocalData localDataset;
     private final SnapshotStarter snapshotStarter;
