@@ -7,7 +7,7 @@ import io.redpoll.node.store.Strings;
 /// Parses the commands that have the keyword FIELDS. The dialects differ in the order of arguments, in their errors,
 /// and in which mistake they report first.
 ///
-/// All methods throw a [CommandException] for invalid arguments.
+/// All methods throw a `CommandException` for invalid arguments.
 interface FieldSyntax {
     /// The syntax of the node's dialect. The commands of a master or a file are accepted in any dialect.
     static FieldSyntax of(Call call) {

@@ -23,7 +23,7 @@ final class IncrexArguments {
     /// Whether the expiry time applies only to a key that has none: ENX.
     final boolean keepsExistingExpiry;
 
-    /// [Strings#NO_EXPIRY] if none is given.
+    /// `Strings.NO_EXPIRY` if none is given.
     final long expiresAtMs;
 
     /// @throws CommandException if the arguments are not valid
