@@ -13,10 +13,14 @@ final class SearchWork {
     /// it has counted repetitions.
     private static final int COMPARISONS_PER_BYTE_MAX = 4096;
 
+    /// That allowance ends here. Beyond it, a search may use only [#COMPARISONS_PER_STEP] for each byte.
+    private static final long ALLOWANCE_MAX = 1L << 31;
+
     private static final int COMPARISONS_PER_STEP = 16;
 
     private final Call call;
     private long comparisons;
+    private long searchedBytes;
     private long comparisonsMax = FREE_COMPARISONS;
 
     SearchWork(Call call) {
@@ -25,7 +29,10 @@ final class SearchWork {
 
     /// Counts a text, and reading it once.
     void beginText(int length) {
-        comparisonsMax += (length + 1L) * COMPARISONS_PER_BYTE_MAX;
+        searchedBytes += length + 1L;
+        comparisonsMax = FREE_COMPARISONS
+                + Math.min(searchedBytes * COMPARISONS_PER_BYTE_MAX, ALLOWANCE_MAX)
+                + searchedBytes * COMPARISONS_PER_STEP;
         add(COMPARISONS_PER_STEP + length);
     }
 
