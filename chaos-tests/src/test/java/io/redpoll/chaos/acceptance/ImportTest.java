@@ -131,6 +131,39 @@ class ImportTest {
     }
 
     @Test
+    void newCommandsAreFollowedFromANodeThatHasAnOldRedisReplica(LocalServers servers) throws Exception {
+        var source = servers.startNode("--save", "");
+        var target = servers.startNode("--save", "");
+        var enter = servers.directory().resolve("enter");
+        var replicaDirectory = Files.createDirectory(servers.directory().resolve("redis"));
+        try (var replica = new RedisServer(replicaDirectory, "--replicaof", "127.0.0.1 " + source.port());
+                var from = new RespClient(source.port());
+                var to = new RespClient(target.port())) {
+            from.ask("SET a 1");
+            Await.until("the replica has the key", WAIT_MAX, () -> hasKey(replica.port(), "a"));
+            var command = importFrom("redis://" + source.address(), target, "--follow");
+            var imported =
+                    CompletableFuture.supplyAsync(() -> run(withEnter(enter, command)), Thread::startVirtualThread);
+            Await.until("the first copy", WAIT_MAX, () -> imported.isDone() || hasKey(target.port(), "a"));
+
+            from.ask("ARSET array 7 x");
+            from.ask("BF.ADD filter x");
+            Files.createFile(enter);
+
+            var outcome = imported.join();
+            assertEquals(0, outcome.code(), outcome.output());
+            assertEquals("$x", to.ask("ARGET array 7"));
+            assertEquals(":1", to.ask("BF.EXISTS filter x"));
+        }
+    }
+
+    private static boolean hasKey(int port, String key) throws IOException {
+        try (var client = new RespClient(port)) {
+            return client.ask("EXISTS " + key).equals(":1");
+        }
+    }
+
+    @Test
     void keysOfModulesAreNamedBeforeAnythingIsCopied(LocalServers servers) throws Exception {
         var target = servers.startNode("--save", "");
         try (var source = ServerRelease.REDIS_8_8.start(

@@ -16,6 +16,7 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.family.DataFamilies;
 import io.redpoll.node.persistence.DumpCommands;
+import io.redpoll.node.replication.psync.Fallback;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
@@ -44,6 +45,7 @@ final class CommandSender {
     private static final Pattern INFO_DATABASE_LINE = Pattern.compile("(?m)^db([0-9]{1,9}):");
 
     private final CommandFinder commandFinder = new CommandFinder(newCommandTable(), true);
+    private final Slice[] nameWords = {new Slice(), new Slice()};
     private final KeyPositions keyPositions = new KeyPositions();
     private final Streamed currentCommand = new Streamed();
     private final TargetMasters targetMasters;
@@ -60,16 +62,26 @@ final class CommandSender {
         private final Slice argument = new Slice();
         private Requests requests = new Requests();
         private int requestIndex;
+        private int firstIndex;
+
+        /// Shows a request, or the command that it wraps for the older replicas of a Redpoll source.
+        void pointAt(Requests newRequests, int newRequestIndex) {
+            requests = newRequests;
+            requestIndex = newRequestIndex;
+            firstIndex = 0;
+            firstIndex = Fallback.indexOfCommandIn(this);
+        }
 
         @Override
         public int count() {
-            return requests.argumentCount(requestIndex);
+            return requests.argumentCount(requestIndex) - firstIndex;
         }
 
         @Override
         public Slice at(int index) {
             return argument.point(
-                    requests.argumentAddress(requestIndex, index), requests.argumentLength(requestIndex, index));
+                    requests.argumentAddress(requestIndex, firstIndex + index),
+                    requests.argumentLength(requestIndex, firstIndex + index));
         }
 
         byte[][] copyAllArguments() {
@@ -111,8 +123,7 @@ final class CommandSender {
 
     /// Sends one command, or skips it.
     void send(Requests requests, int requestIndex) {
-        currentCommand.requests = requests;
-        currentCommand.requestIndex = requestIndex;
+        currentCommand.pointAt(requests, requestIndex);
         var name = currentCommand.at(0).prefixAsText(COMMAND_NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
         if (name.equals("restore-asking") && sourceSlots.cardinality() < HashSlot.COUNT) {
             // The deletion at the key's old master comes in another stream, and could be applied later.
@@ -131,7 +142,7 @@ final class CommandSender {
             case "function" -> forwardFunction();
             case "publish" -> masterPipelines.getFirst().send(currentCommand.copyAllArguments());
             default -> {
-                var command = commandFinder.find(requests, requestIndex);
+                var command = findCurrentCommand();
                 if (command == Command.UNKNOWN || !command.acceptsArgumentCount(currentCommand.count())) {
                     skippedData.countSkipped("commands that Redpoll does not have: " + name);
                 } else if (skippedData.mustSkipCommand(name)) {
@@ -146,6 +157,12 @@ final class CommandSender {
                 }
             }
         }
+    }
+
+    private Command findCurrentCommand() {
+        nameWords[0].point(currentCommand.at(0));
+        nameWords[1].point(currentCommand.at(Math.min(1, currentCommand.count() - 1)));
+        return commandFinder.find(nameWords, currentCommand.count());
     }
 
     private static int parseDatabase(Slice number) {
@@ -311,13 +328,12 @@ final class CommandSender {
     private void sendCurrentCommand(Pipeline master) {
         int largestArgumentIndex = 0;
         for (int i = 1; i < currentCommand.count(); i++) {
-            largestArgumentIndex = currentCommand.requests.argumentLength(currentCommand.requestIndex, i)
-                            > currentCommand.requests.argumentLength(currentCommand.requestIndex, largestArgumentIndex)
-                    ? i
-                    : largestArgumentIndex;
+            if (currentCommand.at(i).length()
+                    > currentCommand.at(largestArgumentIndex).length()) {
+                largestArgumentIndex = i;
+            }
         }
-        int largestArgumentBytes =
-                currentCommand.requests.argumentLength(currentCommand.requestIndex, largestArgumentIndex);
+        int largestArgumentBytes = currentCommand.at(largestArgumentIndex).length();
         boolean isXadd = currentCommand.at(0).is("XADD");
         if (largestArgumentBytes < STREAMED_ARGUMENT_BYTES_MIN || isXadd) {
             var words = isXadd
@@ -328,7 +344,7 @@ final class CommandSender {
             }
             return;
         }
-        long address = currentCommand.requests.argumentAddress(currentCommand.requestIndex, largestArgumentIndex);
+        long address = currentCommand.at(largestArgumentIndex).address();
         master.send(
                 copyArguments(0, largestArgumentIndex),
                 largestArgumentBytes,

@@ -187,7 +187,7 @@ final class SourceLink implements AutoCloseable {
         closeMasterConnection();
         var connection = new ServerConnection(masterAddress, credentials);
         masterConnection = connection;
-        var replconfReply = connection.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+        var replconfReply = connection.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "redpoll"));
         if (!"OK".equals(replconfReply)) {
             throw new IOException("REPLCONF was refused: " + replconfReply);
         }

@@ -10,6 +10,7 @@ public final class ReplicaIntroduction {
     private volatile boolean wantsEarlyFullResyncReply;
     private volatile boolean isValkey9OrLater;
     private volatile boolean isRedis8OrLater;
+    private volatile boolean isRedpoll;
     private volatile boolean wantsOnlySnapshot;
     private volatile boolean excludesKeys;
     private volatile boolean excludesFunctions;
@@ -51,7 +52,14 @@ public final class ReplicaIntroduction {
             wantsEarlyFullResyncReply = true;
         } else if (capabilityName.equalsIgnoreCase("rdb-channel-repl")) {
             isRedis8OrLater = true;
+        } else if (capabilityName.equalsIgnoreCase("redpoll")) {
+            isRedpoll = true;
         }
+    }
+
+    /// `capa redpoll`: whether it understands every command of the journal, as `cluster-cli import` does.
+    public boolean isRedpoll() {
+        return isRedpoll;
     }
 
     /// `capa rdb-channel-repl`, which Redis announces by default since version 8.

@@ -3,6 +3,7 @@ package io.redpoll.node.replication.psync;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.Resources;
+import io.redpoll.proto.resp.Arguments;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -12,7 +13,7 @@ import java.util.stream.Collectors;
 ///
 /// Its arguments are the name of a command that shows whether the replica is new enough, and then the command to
 /// run.
-enum Fallback {
+public enum Fallback {
     SKIP(),
     SKIP_AND_LOG("skip-and-log"),
     HSETEX_KEEPTTL("hsetex-keepttl"),
@@ -24,10 +25,17 @@ enum Fallback {
     /// Lua can pass about 8,000 arguments to a function.
     static final int ARGUMENTS_MAX = 7_000;
 
+    /// The first line of each script, by which [#indexOfCommandIn] recognizes it.
+    private static final String FIRST_LINE = "--redpoll\n";
+
+    /// After EVAL, the script, the number of keys, the key and the probed command.
+    private static final int WRAPPED_COMMAND_INDEX = 5;
+
     private final String source;
 
     Fallback(String... fileNames) {
-        source = read("try-command")
+        source = FIRST_LINE
+                + read("try-command")
                 + Arrays.stream(fileNames).map(Fallback::read).collect(Collectors.joining());
     }
 
@@ -41,6 +49,16 @@ enum Fallback {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /// Where the command begins that a fallback wraps, for a reader of the stream that knows all commands.
+    ///
+    /// @return 0 if the request is no fallback
+    public static int indexOfCommandIn(Arguments request) {
+        boolean isFallback = request.count() > WRAPPED_COMMAND_INDEX
+                && request.at(0).is("EVAL")
+                && request.at(1).prefixAsText(FIRST_LINE.length()).equals(FIRST_LINE);
+        return isFallback ? WRAPPED_COMMAND_INDEX : 0;
     }
 
     String source() {

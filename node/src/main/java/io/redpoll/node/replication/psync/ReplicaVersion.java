@@ -37,7 +37,7 @@ enum ReplicaVersion {
     /// Infers the version from the handshake, in which Redis does not name it, and from the format that the
     /// replica must be able to load.
     static ReplicaVersion of(ReplicaIntroduction handshake, RdbVersion rdbVersion) {
-        if (handshake.wantsEarlyFullResyncReply()) {
+        if (handshake.isRedpoll()) {
             return REDPOLL;
         }
         var byHandshake = handshake.isValkey9OrLater() || handshake.isRedis8OrLater() ? REDIS_8_0 : REDIS_6_2;
