@@ -35,7 +35,8 @@ class ProcessDirectivesTest {
 
     @BeforeEach
     void startNode() throws IOException {
-        node = new NodeProcess(directory, "--enable-debug-command", "yes", "--hz", "50", "--shutdown-timeout", "0");
+        node = NodeProcess.receivingSigint(
+                directory, "--enable-debug-command", "yes", "--hz", "50", "--shutdown-timeout", "0");
         client = new RespClient(node.port);
     }
 

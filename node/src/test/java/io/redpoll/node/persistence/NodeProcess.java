@@ -97,6 +97,13 @@ public final class NodeProcess implements AutoCloseable {
         return new NodeProcess(directory, directory.resolve("node.log"), command, directives);
     }
 
+    /// Starts a node that gets SIGINT even if the tests run in the background of a shell, where it is ignored.
+    public static NodeProcess receivingSigint(Path directory, String... directives) throws IOException {
+        var command = new ArrayList<>(List.of("env", "--default-signal=INT"));
+        command.addAll(NodeProgram.COMMAND);
+        return new NodeProcess(directory, directory.resolve("node.log"), command, directives);
+    }
+
     /// Starts a node with a system property.
     ///
     /// @param property `name=value`
