@@ -17,7 +17,7 @@ public interface ModuleType {
     /// The number in the records, from 7 to 15. It is never written to a file.
     int typeCode();
 
-    /// Redis's name, for TYPE, SCAN and the files of modules, where it is nine letters, digits, `-` or `_`.
+    /// Redis's name, for TYPE, SCAN and RDB files. A module type's has nine letters, digits, `-` or `_`.
     String name();
 
     /// Redis's name for OBJECT ENCODING.

@@ -91,7 +91,7 @@ public final class RdbReader implements AutoCloseable {
         return readValue(readPayloadType(), sink);
     }
 
-    /// Reads the type of a value in a DUMP payload, where the metadata of modules may precede it.
+    /// Reads the type of a value in a DUMP payload. The metadata of modules may precede it.
     private int readPayloadType() throws RdbException {
         int code = readByte();
         if (code != RdbOpcode.MODULE_KEY_METADATA) {

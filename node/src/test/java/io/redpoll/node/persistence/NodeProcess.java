@@ -97,7 +97,7 @@ public final class NodeProcess implements AutoCloseable {
         return new NodeProcess(directory, directory.resolve("node.log"), command, directives);
     }
 
-    /// Starts a node that gets SIGINT even if the tests run in the background of a shell, where it is ignored.
+    /// Starts a node that gets SIGINT even if the tests run as a background job, which ignores it.
     public static NodeProcess receivingSigint(Path directory, String... directives) throws IOException {
         var command = new ArrayList<>(List.of("env", "--default-signal=INT"));
         command.addAll(NodeProgram.COMMAND);

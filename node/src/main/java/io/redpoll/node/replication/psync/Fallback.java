@@ -51,7 +51,7 @@ public enum Fallback {
         }
     }
 
-    /// Where the command begins that a fallback wraps, for a reader of the stream that knows all commands.
+    /// The index of the command that a fallback wraps, for a reader of the stream that knows all commands.
     ///
     /// @return 0 if the request is no fallback
     public static int indexOfCommandIn(Arguments request) {

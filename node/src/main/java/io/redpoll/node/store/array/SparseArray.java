@@ -85,7 +85,7 @@ public final class SparseArray {
         return tree.seekLast(treeRoot(rootAddress), position) ? position.keyHigh() + 1 : 0;
     }
 
-    /// Where the next insertion goes; above [#INDEX_MAX] if no index is left.
+    /// The index of the next insertion; above [#INDEX_MAX] if no index is left.
     public long nextIndex() {
         return nextIndex(rootAddress);
     }

@@ -30,7 +30,7 @@ public final class TreeCursor {
         return Memory.getLong(itemAddress());
     }
 
-    /// Where the item is stored. It may be overwritten only in a tree that never compares items.
+    /// The address of the item. It may be overwritten only in a tree that never compares items.
     public long itemAddress() {
         return entryAddress + keyBytes;
     }
